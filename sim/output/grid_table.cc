@@ -104,6 +104,15 @@ ResultTable with_axis_as_columns(const GridTable& grid, std::size_t axis) {
   return table;
 }
 
+// Tries each axis as the columns, from the last one on, until the table has few enough rows.
+void turn_to_shorten(const GridTable& grid, std::size_t few_rows, ResultTable& table) {
+  for (std::size_t axis = grid.axes.size(); axis-- > 0 && table.rows.size() > few_rows;) {
+    ResultTable turned = with_axis_as_columns(grid, axis);
+    if (turned.rows.size() < table.rows.size() && width_in_terminal(turned) <= terminal_columns)
+      table = std::move(turned);
+  }
+}
+
 }  // namespace
 
 ResultTable GridTable::in_full(std::size_t max_rows, std::string_view complete_source) const {
@@ -117,15 +126,47 @@ ResultTable GridTable::for_terminal(std::string_view complete_source) const {
   ResultTable table = in_full(max_terminal_rows, complete_source);
   if (cells.size() <= screen_rows && width_in_terminal(table) <= terminal_columns) return table;
   table = row_for_each_cell(*this, /*with_intervals=*/false);
-  for (std::size_t axis = axes.size(); axis-- > 0 && axes.size() > 1;) {
-    if (table.rows.size() <= screen_rows) break;
-    ResultTable turned = with_axis_as_columns(*this, axis);
-    if (turned.rows.size() < table.rows.size() && width_in_terminal(turned) <= terminal_columns)
-      table = std::move(turned);
-  }
+  if (axes.size() > 1) turn_to_shorten(*this, screen_rows, table);
   cut_off(table, max_terminal_rows, complete_source);
   table.footnotes.push_back(formatted("{} has the intervals", complete_source));
   return table;
+}
+
+ResultTable GridTable::as_map(std::string_view complete_source) const {
+  ResultTable table = row_for_each_cell(*this, /*with_intervals=*/false);
+  turn_to_shorten(*this, /*few_rows=*/0, table);
+  cut_off(table, max_terminal_rows, complete_source);
+  return table;
+}
+
+std::string GridTable::cells_with(std::string_view remark, std::size_t most) const {
+  const std::size_t last = axes.size() - 1;
+  std::vector<std::vector<std::string>> phrases;  // Each has a list of values for each axis.
+  for (const std::vector<const Cell*>& line : lines_along(*this, last)) {
+    std::vector<std::string> values;
+    for (const Cell* cell : line) {
+      if (cell->remark == remark) values.push_back(cell->settings[last]);
+    }
+    if (values.empty()) continue;
+    std::vector<std::string> phrase = line.front()->settings;
+    phrase[last] = joined(values, ",");
+    // Two lines share a phrase if they differ only in the axis before the last.
+    const auto alike = std::ranges::find_if(phrases, [&](std::vector<std::string> other) {
+      other[last - 1] = phrase[last - 1];
+      return other == phrase;
+    });
+    if (alike == phrases.end()) {
+      phrases.push_back(std::move(phrase));
+    } else {
+      (*alike)[last - 1] += "," + phrase[last - 1];
+    }
+  }
+  std::vector<std::string> texts;
+  for (const std::vector<std::string>& phrase : phrases) {
+    if (texts.size() < most) texts.push_back(visible(grid_label(axes, phrase, " with ")));
+  }
+  if (phrases.size() > most) texts.push_back(formatted("and {} more", phrases.size() - most));
+  return joined(texts, "; ");
 }
 
 std::string grid_label(std::span<const std::string> axes, std::span<const std::string> settings,

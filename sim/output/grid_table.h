@@ -33,6 +33,13 @@ struct GridTable {
   //   50ms       elections            4.10    2.00
   //              failover_time      702 ms  1.31 s
   ResultTable for_terminal(std::string_view complete_source) const;
+
+  // Like for_terminal(), but the values of an axis become the columns whenever they fit.
+  ResultTable as_map(std::string_view complete_source) const;
+
+  // Names the cells with this remark in few words: "a=1,2 with b=3; a=3 with b=3,4". The last axis
+  // varies within a phrase. Phrases beyond `most` are only counted.
+  std::string cells_with(std::string_view remark, std::size_t most) const;
 };
 
 // Names a cell: "heartbeat=50ms election_timeout=1s". A file needs no name of its axis, and neither

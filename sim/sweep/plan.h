@@ -99,6 +99,8 @@ struct SweepPlan {
 
   // Whether the sweep has one file and no grid.
   bool is_single_scenario() const { return cells.size() == 1 && axis_paths.empty(); }
+  // Whether the cells are different settings, whose failure probabilities must not be pooled.
+  bool is_grid() const { return cells.size() > 1 && !axis_paths.empty(); }
   // Whether a profile adds faults to some cell.
   bool has_random_faults() const;
   // Whether a label must name the file, because there are several or there is no grid.

@@ -1,5 +1,7 @@
 """What a sweep says about the cells of a grid, and about its faults."""
 import csv
+import json
+import re
 
 import pytest
 
@@ -23,6 +25,30 @@ class Grid(simulator.Case):
         self.assertEqual([row["missed"] for row in rows], ["0", "3"])
         self.assertIn("latency=20ms", (self.folder / "out/summary.md").read_text())
         self.assertIn("cells_missed_bound", (self.folder / "out/report.html").read_text())
+
+    @pytest.mark.needs("paxos")
+    def test_the_unsafe_cells_are_named_and_mapped(self):
+        apart = simulator.shipped("bugs/paxos_quorums_apart")
+        del apart["expect"]
+        (self.folder / "s.json").write_text(json.dumps(apart))
+        shown = self.ballast("sweep", "s.json", "--seeds", "1..2", "--shrink", "0s", "--out", "out",
+                             "--vary", "phase1=1,2,3,4,5", "--vary", "phase2=1,2,3,4,5", code=1)
+        self.assertLess(len(shown.stdout.splitlines()), 50)
+        told = self.summary()
+        rows = list(csv.DictReader((self.folder / "out/grid.csv").read_text().splitlines()))
+        marks = [mark for row in told["safety_map"][1:] for mark in row[2:]]
+        self.assertEqual(["/" in mark for mark in marks], [row["violated"] != "0" for row in rows])
+        self.assertEqual({each["at_most"] for each in told["failures"]}, {None})
+        unsafe = told["safe_cells"].partition(". ")[0]
+        phrases = re.findall(r"phase1=(\S+) with phase2=([\d,]+)", unsafe)
+        named = {(one, two) for ones, twos in phrases
+                 for one in ones.split(",") for two in twos.split(",")}
+        violated = {tuple(row.values())[2:4] for row in rows if row["violated"] != "0"}
+        self.assertEqual(named, violated)
+
+    def test_a_cell_without_a_verdict_gets_no_failure_probability(self):
+        self.sweep(RAFT, 5, 2, options="--vary budget.events=50,10000000")
+        self.assertNotIn("%", self.summary()["claim"])
 
     def test_a_grid_that_asks_for_metrics_fits_a_screen(self):
         self.sweep(RAFT, 1, 0, faults=CRASH)

@@ -14,11 +14,23 @@ function failureList({ failures, runs }) {
       [element("b.bad", each.property), each.how && element("p.muted", `after ${each.how}`),
         each.directory && element("p", link(each.directory))],
       [bar(each.runs / runs, "bad"), commas(each.runs),
-        element("p.muted", `${each.at_least} to ${each.at_most}`.replaceAll(" ", "\u00a0"))],
+        each.at_most && element("p.muted",
+          `${each.at_least} to ${each.at_most}`.replaceAll(" ", "\u00a0"))],
       [`Seed ${each.first_seed}${each.shrunk ? ", shrunk" : ""}: ${each.sentence}.`,
         each.shrunk && element("p.muted",
           `Smallest schedule found: ${each.shrunk}. This repeats the run from before shrinking:`),
         command("run", each.replay_command)]]))];
+}
+
+// The map of a grid has a row of headings, and then texts. "3/20" counts violated runs.
+function safetyMap({ safe_cells, safety_map = [] }) {
+  const [heads, ...rows] = safety_map;
+  const marked = (text, column) =>
+    (/^\d+\/\d+$/.test(text) && column > heads.findIndex((head) => head.endsWith(":"))
+      ? element("b.bad", text) : text);
+  return heads && [element("p", safe_cells),
+    table("map", heads, rows.map((row) => row.map(marked))),
+    element("p.muted", "An unsafe cell shows how many of its runs were violated.")];
 }
 
 // A row is [label, value, text].
@@ -60,7 +72,8 @@ function gridPanel(cells, sweep) {
   ].filter(([key], i, all) => cells.some((cell) => cell[key]) &&
     all.findIndex(([other]) => other === key) === i);
   const charts = metrics.filter(([key, , , colour]) => colour !== undefined &&
-    key !== "open_share" && cells.some((cell) => cell[key] !== cells[0][key])).slice(0, 3);
+    key !== "open_share" && cells.some((cell) => cell[key] !== cells[0][key]))
+    .slice(0, sweep.safe_cells && sweep.asked_metrics.length === 0 ? 0 : 3);
   return [element("h2", cells.length > 1 ? `By ${varied.join(" and ")}` : "All runs"),
     element("div.charts", charts.map(([key, title, format, colour]) => barChart(colour, title,
       cells.map((cell) => [varied.map((name) => cell[name]).join(", "), Number(cell[key]),
@@ -121,8 +134,8 @@ export function sweepPanel({ sweep, grid, recoveries }) {
         counted(sweep.faults, "fault"))),
     element("h1", sweep.claim), element("p.muted", `Faults: ${sweep.faults_text}.`),
     notes.map((note) => note && element("p.note", note)),
-    failureList(sweep), cells.length > 1 && gridPanel(cells, sweep), outageChart(sweep),
-    recoveryChart(sweep.recovery_ns, parseCsv(recoveries)),
+    safetyMap(sweep), failureList(sweep), cells.length > 1 && gridPanel(cells, sweep),
+    outageChart(sweep), recoveryChart(sweep.recovery_ns, parseCsv(recoveries)),
     cells.length === 1 && gridPanel(cells, sweep),
     sweep.corpus.length > 0 && [element("h2", "Earlier failures, repeated"),
       table("rows", [], sweep.corpus.map((each) => [each.file, each.property, each.result]))],

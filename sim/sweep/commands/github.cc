@@ -39,7 +39,7 @@ std::string github_annotations(const SweepResult& result) {
     if (result.verdict_of(cell) != SweepResult::FileVerdict::violated) continue;
     if (annotation_count++ >= max_annotations) break;
     text += annotation(cell.file, kind.property + " after " + kind.fault_kinds,
-                       kind.first.sentence + "\n" + failure_share_text(kind, result.sum()) + "\n" +
+                       kind.first.sentence + "\n" + failure_share_text(kind, result) + "\n" +
                            (kind.shrunk_schedule.empty() ? "" : "Before shrinking:\n") +
                            run_command(cell, kind.first.seed));
   }

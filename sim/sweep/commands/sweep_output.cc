@@ -111,6 +111,7 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
   const auto add_verbatim_line = [&](const std::string& text) {
     lines.push_back({.label = "", .text = text, .is_verbatim = true});
   };
+  add_line(safe_cells_sentence(result));
   for (const SweepResult::File& file : result.files()) {
     if (file.verdict != SweepResult::FileVerdict::held_unexpectedly) continue;
     add_line(formatted("NOT AS EXPECTED: no run of {} is violated, but the scenario expects it",
@@ -119,7 +120,7 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
   for (const FailureKind& kind : std::span(totals.kinds).first(totals.recorded_kind_count())) {
     const SweepCell& cell = plan.cells[static_cast<std::size_t>(kind.cell)];
     add_line(formatted("{} after {}", kind.property, kind.fault_kinds));
-    add_line(formatted("  {}, first {}seed {}", failure_share_text(kind, result.sum()),
+    add_line(formatted("  {}, first {}seed {}", failure_share_text(kind, result),
                        plan.is_single_scenario() ? "" : visible(cell_label(plan, cell)) + ", ",
                        kind.first.seed));
     add_line((kind.shrunk_schedule.empty() ? "  " : "  shrunk: ") + kind.first.sentence);
@@ -150,6 +151,19 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
   return lines;
 }
 
+// The figures of a grid would bury its violations, unless the user has asked for some.
+std::vector<ResultTable> sweep_tables(const SweepResult& sweep) {
+  const SweepPlan& plan = sweep.plan();
+  if (plan.is_single_scenario()) return {metric_table(sweep, max_cells_shown)};
+  const ResultTable map = safety_map(sweep);
+  if (!map.rows.empty() && plan.asked_metrics.empty()) return {map};
+  const ResultTable cells = cell_table(sweep);
+  ResultTable metrics = metric_table(sweep, max_cells_shown);
+  if (plan.has_random_faults() && metrics.rows.size() > max_cells_shown) metrics = {};
+  for (const std::string& footnote : cells.footnotes) std::erase(metrics.footnotes, footnote);
+  return {cells, metrics, map};
+}
+
 Result sweep_result(const SweepResult& sweep, const std::string& result_path, bool quiet,
                     const std::string& consent_flags) {
   const SweepPlan& plan = sweep.plan();
@@ -175,12 +189,7 @@ Result sweep_result(const SweepResult& sweep, const std::string& result_path, bo
   result.method =
       joined({plan.is_single_scenario() ? plan.cells[0].file : "", "seeds " + plan.seeds});
   result.details = sweep_details(sweep, consent_flags);
-  if (!plan.is_single_scenario()) result.tables.push_back(cell_table(sweep));
-  result.tables.push_back(metric_table(sweep, max_cells_shown));
-  if (!plan.is_single_scenario()) {
-    for (const std::string& footnote : result.tables.front().footnotes)
-      std::erase(result.tables.back().footnotes, footnote);
-  }
+  result.tables = sweep_tables(sweep);
   if (plan.is_single_scenario() && reports_outages)
     result.tables.push_back(outage_table(sweep.sum()));
   result.notes = notes_of_cells(plan);

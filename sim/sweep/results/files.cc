@@ -23,6 +23,9 @@ constexpr std::uint64_t sweep_summary_format = 3;
 
 std::vector<ResultRow> failure_rows(const SweepResult& result) {
   std::vector<ResultRow> rows;
+  const auto unless_grid = [&](const std::string& bound) {
+    return result.plan().is_grid() ? ResultCell() : ResultCell(bound);
+  };
   for (const FailureKind& kind : result.totals().kinds) {
     const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
     const Interval interval = failure_probability(kind.runs, result.sum().conclusive_runs());
@@ -33,8 +36,8 @@ std::vector<ResultRow> failure_rows(const SweepResult& result) {
                     {"code", kind.first.code},
                     {"how", kind.fault_kinds},
                     {"runs", kind.runs},
-                    {"at_least", percent(interval.low, Bound::lower)},
-                    {"at_most", percent(interval.high, Bound::upper)},
+                    {"at_least", unless_grid(percent(interval.low, Bound::lower))},
+                    {"at_most", unless_grid(percent(interval.high, Bound::upper))},
                     {"first_seed", kind.first.seed},
                     {"cell", kind.cell + 1},
                     {"sentence", kind.first.sentence},
@@ -74,7 +77,7 @@ std::string failures_md(const SweepResult& result) {
   for (const FailureKind& kind : std::span(totals.kinds).first(totals.recorded_kind_count())) {
     const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
     text += formatted("\n### {} after {}\n\n{}. {}\n\n", markdown(kind.property),
-                      markdown(kind.fault_kinds), failure_share_text(kind, result.sum()),
+                      markdown(kind.fault_kinds), failure_share_text(kind, result),
                       markdown(kind.first.sentence));
     if (!kind.shrunk_schedule.empty())
       text += formatted("Smallest schedule found: {}\n\n", markdown(kind.shrunk_schedule));
@@ -125,6 +128,8 @@ std::string sweep_json(const SweepResult& result) {
                    {"exit_code", static_cast<std::uint64_t>(exit_code(result))},
                    {"expect_violation", plan.expect_violation},
                    {"claim", headline_claim(result)},
+                   {"safe_cells", safe_cells_sentence(result)},
+                   {"safety_map", json_cell(to_json(safety_map(result).texts()))},
                    {"runs", sum.runs()},
                    {"held", sum.held},
                    {"violated", sum.violated},
@@ -164,6 +169,8 @@ std::string grid_csv(const SweepResult& result) { return table_csv(cell_data(res
 std::string sweep_md(const SweepResult& result) {
   std::string text = formatted("## {}: {}\n\n", verdict_word(result),
                                markdown(joined({headline_claim(result), standing_of(result)})));
+  if (const std::string cells = safe_cells_sentence(result); !cells.empty())
+    text += formatted("{}\n\n{}\n", markdown(cells), table_markdown(safety_map(result)));
   text += formatted("Faults: {}.\n\n", markdown(faults_text(result)));
   const std::string early_stop = early_stop_text(result.part());
   if (!early_stop.empty()) text += formatted("Runs completed: {}.\n\n", early_stop);

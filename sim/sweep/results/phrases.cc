@@ -40,27 +40,54 @@ std::string conclusive_runs_text(const CellTotals& totals) {
   return counted(totals.conclusive_runs(), are_all ? "run" : "conclusive run");
 }
 
+// Returns the fewest conclusive runs of the cells without a violation, or of those that have held.
+// REQUIRES such a cell.
+std::uint64_t fewest_conclusive_runs(const SweepResult& result, bool only_held) {
+  std::uint64_t fewest = result.sum().runs();
+  for (const CellTotals& cell : result.totals().cells) {
+    if (cell.violated == 0 && (cell.held > 0 || !only_held)) fewest = std::min(fewest, cell.held);
+  }
+  return fewest;
+}
+
+// Such runs differ only in their timing, so they say nothing about other faults.
+bool lacks_random_faults(const SweepResult& result) {
+  return !result.plan().has_random_faults() || result.sum().fired_fault_count == 0;
+}
+
+// Says what follows from so many runs without a violation. The phrase begins with its punctuation.
+std::string upper_bound_text(std::uint64_t runs, std::string_view scope) {
+  if (runs < min_runs_for_upper_bound)
+    return formatted(", too few to estimate a failure probability{}", scope);
+  return formatted(": failure probability < {} per run{}, at 95 % confidence",
+                   percent(failure_probability(0, runs).high, Bound::upper), scope);
+}
+
 std::string failure_probability_claim(const SweepResult& result) {
   const CellTotals& totals = result.sum();
   if (totals.conclusive_runs() == 0) return "no run came to a verdict";
-  const Interval interval = failure_probability(totals.violated, totals.conclusive_runs());
-  const std::string bound = percent(interval.high, Bound::upper);
-  const std::string runs = counted(totals.conclusive_runs(), "run");
-  // Such runs differ only in their timing, so they say nothing about other faults.
-  if (totals.violated == 0 &&
-      (!result.plan().has_random_faults() || totals.fired_fault_count == 0)) {
-    return formatted(
-        "0 violations in {} {}", runs,
-        totals.fired_fault_count == 0 ? "without faults" : "with only the scenario's own faults");
+  const bool is_grid = result.plan().is_grid();
+  const std::string none = "0 violations in " + counted(totals.conclusive_runs(), "run");
+  if (totals.violated == 0 && lacks_random_faults(result)) {
+    return none + (totals.fired_fault_count == 0 ? " without faults"
+                                                 : " with only the scenario's own faults");
   }
-  if (totals.violated == 0 && totals.conclusive_runs() < min_runs_for_upper_bound)
-    return formatted("0 violations in {}, too few to estimate a failure probability", runs);
-  if (totals.violated == 0)
-    return formatted("0 violations in {}: failure probability < {} per run, at 95 % confidence",
-                     runs, bound);
-  return formatted("{} of {}: failure probability {} to {}, at 95 % confidence",
-                   with_commas(totals.violated), conclusive_runs_text(totals),
-                   percent(interval.low, Bound::lower), bound);
+  if (totals.violated == 0) {
+    return none + (is_grid ? upper_bound_text(fewest_conclusive_runs(result, /*only_held=*/false),
+                                              " in each cell")
+                           : upper_bound_text(totals.conclusive_runs(), ""));
+  }
+  const std::string violated =
+      formatted("{} of {}", with_commas(totals.violated), conclusive_runs_text(totals));
+  if (is_grid) {
+    const std::vector<CellTotals>& cells = result.totals().cells;
+    const auto unsafe =
+        std::ranges::count_if(cells, [](const auto& each) { return each.violated > 0; });
+    return formatted("{}, in {} of {}", violated, unsafe, counted(cells.size(), "cell"));
+  }
+  const Interval interval = failure_probability(totals.violated, totals.conclusive_runs());
+  return formatted("{}: failure probability {} to {}, at 95 % confidence", violated,
+                   percent(interval.low, Bound::lower), percent(interval.high, Bound::upper));
 }
 
 std::string count_with_example(std::uint64_t runs, const ExampleRun& first) {
@@ -186,6 +213,26 @@ std::string remark_on(const CellTotals& cell) {
                      : ""});
 }
 
+// Returns the cells with their settings and a remark, and without metrics.
+GridTable bare_grid(const SweepResult& result, const auto& remark_of) {
+  const SweepPlan& plan = result.plan();
+  GridTable grid{plan.axis_names, {}};
+  if (plan.labels_name_files()) grid.axes.insert(grid.axes.begin(), "file");
+  for (std::size_t i = 0; i < plan.cells.size(); ++i) {
+    GridTable::Cell cell{plan.cells[i].values, {}, remark_of(result.totals().cells[i])};
+    if (plan.labels_name_files()) cell.settings.insert(cell.settings.begin(), plan.cells[i].file);
+    grid.cells.push_back(std::move(cell));
+  }
+  return grid;
+}
+
+std::string verdict_of_cell(const CellTotals& cell) {
+  const Verdict verdict = cell.violated > 0                               ? Verdict::violated
+                          : cell.held == 0 || cell.inconclusive_example() ? Verdict::inconclusive
+                                                                          : Verdict::held;
+  return std::string(name_of(verdict));
+}
+
 GridTable grid_of(const SweepResult& result) {
   const SweepPlan& plan = result.plan();
   const Requests& requests = result.sum().metrics.requests;
@@ -194,7 +241,7 @@ GridTable grid_of(const SweepResult& result) {
     for (const RequestMetric& each : {throughput_metric, p50_metric, p99_metric})
       names.emplace_back(each.info.name);
   }
-  GridTable grid{plan.axis_names, {}};
+  GridTable grid = bare_grid(result, remark_on);
   for (const std::string& name : names) {
     if (const std::size_t index = index_of(plan.metrics, name); index < plan.metrics.size())
       add_metrics(grid.metrics, {&plan.metrics[index], 1});
@@ -202,15 +249,10 @@ GridTable grid_of(const SweepResult& result) {
   // Failed requests distort a latency, so they must stand beside it.
   if (requests.failed.count() > 0 && std::ranges::any_of(grid.metrics, &Metric::is_latency))
     add_metrics(grid.metrics, {&plan.metrics[index_of(plan.metrics, failed_metric.info.name)], 1});
-  if (plan.labels_name_files()) grid.axes.insert(grid.axes.begin(), "file");
   for (std::size_t i = 0; i < plan.cells.size(); ++i) {
-    const CellTotals& totals = result.totals().cells[i];
-    GridTable::Cell cell{plan.cells[i].values, {}, remark_on(totals)};
-    if (plan.labels_name_files()) cell.settings.insert(cell.settings.begin(), plan.cells[i].file);
     for (const Metric& metric : grid.metrics)
-      cell.values.push_back(
-          totals.metrics.estimate(plan.metrics, index_of(plan.metrics, metric.name)));
-    grid.cells.push_back(std::move(cell));
+      grid.cells[i].values.push_back(result.totals().cells[i].metrics.estimate(
+          plan.metrics, index_of(plan.metrics, metric.name)));
   }
   return grid;
 }
@@ -264,11 +306,42 @@ std::string headline_claim(const SweepResult& result) {
                    counted(result.sum().conclusive_runs(), "new run"));
 }
 
-std::string failure_share_text(const FailureKind& kind, const CellTotals& all) {
+std::string failure_share_text(const FailureKind& kind, const SweepResult& result) {
+  const CellTotals& all = result.sum();
+  const std::string share =
+      formatted("{} of {}", with_commas(kind.runs), conclusive_runs_text(all));
+  if (result.plan().is_grid()) return share;
   const Interval interval = failure_probability(kind.runs, all.conclusive_runs());
-  return formatted("{} of {} (95 % interval {} to {})", with_commas(kind.runs),
-                   conclusive_runs_text(all), percent(interval.low, Bound::lower),
+  return formatted("{} (95 % interval {} to {})", share, percent(interval.low, Bound::lower),
                    percent(interval.high, Bound::upper));
+}
+
+std::string safe_cells_sentence(const SweepResult& result) {
+  constexpr std::size_t max_phrases = 6;
+  if (!result.plan().is_grid() || result.sum().violated == 0) return {};
+  const GridTable grid = bare_grid(result, verdict_of_cell);
+  const auto cells = [&](Verdict verdict) {
+    return grid.cells_with(name_of(verdict), max_phrases);
+  };
+  const std::string safe = cells(Verdict::held);
+  if (safe.empty()) return formatted("Unsafe: {}. No cell has held.", cells(Verdict::violated));
+  const std::string bound =
+      lacks_random_faults(result)
+          ? " with the scenario's own faults"
+          : upper_bound_text(fewest_conclusive_runs(result, /*only_held=*/true), " in each");
+  return formatted("Unsafe: {}. Safe so far: {}. These had no violation{}.",
+                   cells(Verdict::violated), safe, bound);
+}
+
+ResultTable safety_map(const SweepResult& result) {
+  if (!result.plan().is_grid() || result.sum().violated == 0) return {};
+  const auto mark = [](const CellTotals& cell) {
+    return cell.violated == 0 ? verdict_of_cell(cell)
+                              : formatted("{}/{}", cell.violated, cell.conclusive_runs());
+  };
+  ResultTable map = bare_grid(result, mark).as_map("grid.csv");
+  map.footnotes.emplace_back("an unsafe cell shows how many of its runs were violated");
+  return map;
 }
 
 std::vector<Note> notes_of_cells(const SweepPlan& plan) {

@@ -19,8 +19,12 @@ std::string verdict_word(const SweepResult& result);
 // claim reports that instead of a probability. Runs that held without random faults give none.
 std::string headline_claim(const SweepResult& result);
 // Says how many of the held or violated runs have this failure: "12 of 10,000 runs (95 % interval
-// 0.06 % to 0.21 %)".
-std::string failure_share_text(const FailureKind& kind, const CellTotals& all);
+// 0.06 % to 0.21 %)". A grid gets no interval.
+std::string failure_share_text(const FailureKind& kind, const SweepResult& result);
+// For a grid with a violation, these name the cells with and without one, in a sentence and in a
+// map. Otherwise both are empty.
+std::string safe_cells_sentence(const SweepResult& result);
+ResultTable safety_map(const SweepResult& result);
 // Returns each note on the scenarios once; see distinct_notes().
 std::vector<Note> notes_of_cells(const SweepPlan& plan);
 // Returns the caveats to the claim, such as checks that no run decided, faults that met no request,

@@ -303,7 +303,8 @@ class Pages(PageCase):
         self.browser.next_frame()
         self.assertEqual(self.js("views[0].diagram.lanes[0].name"), "n1")
         self.assertRegex("\n".join(self.texts(".request td")), "(?m)^Request.*n1.*n4.*down$")
-        rows = self.js("[0, 1, 2].map(row => views[0].strips.at(-1).describe(3.4e9, 40 + 28 * row))")
+        rows = self.js("[0, 1, 2].map(row => "
+                       "views[0].strips.at(-1).describe(3.4e9, 40 + 28 * row))")
         # The crashed endpoint has two further remarks: its band, and the balancer's verdict on it.
         self.assertEqual([row.count(", ") for row in rows], [0, 0, 2])
         band = self.js("views[0].run.bands[4].items.find(band => band.name === 'down').label")
