@@ -1,10 +1,10 @@
 """The claims of `curve` and `frontier` hold for a queue whose formulas are known."""
 import json
-import math
 
 import pytest
 
 import simulator
+from calibration_test import erlang_tail
 
 pytestmark = [pytest.mark.long, pytest.mark.needs("balancing")]
 
@@ -19,19 +19,6 @@ def queue(workers):
             "workload": {"arrivals": {"poisson": "50/s"}}}
 
 
-def share_slower_than(seconds, rate, workers):
-    """The tail of the response time of M/M/c (Kleinrock, Queueing Systems 1, section 3.5)."""
-    offered = rate / SERVICE_RATE
-    all_busy = offered**workers / math.factorial(workers) / (1 - offered / workers)
-    waits = all_busy / (all_busy + sum(offered**k / math.factorial(k) for k in range(workers)))
-    drain = workers * SERVICE_RATE - rate
-    served, drained = math.exp(-SERVICE_RATE * seconds), math.exp(-drain * seconds)
-    if math.isclose(drain, SERVICE_RATE):
-        return served * (1 + waits * SERVICE_RATE * seconds)
-    return (1 - waits) * served + waits * (drain * served - SERVICE_RATE * drained) / (
-        drain - SERVICE_RATE)
-
-
 def ask(folder, scenario, *words):
     (folder / "s.json").write_text(json.dumps(scenario))
     return json.loads(simulator.ballast(words[0], "s.json", *words[1:], "--json").stdout)
@@ -43,7 +30,8 @@ def test_the_load_within_an_objective_meets_it_in_theory(folder, workers, first_
     line, = ask(folder, queue(workers), "curve", "--objective", "p99=200ms", "--no-plot",
                 "--no-bottleneck", "--seeds", f"{first_seed}..{first_seed + 2}")["lines"]
     capacity = workers * SERVICE_RATE
-    exact = max(rate for rate in range(1, capacity) if share_slower_than(0.2, rate, workers) < 0.01)
+    exact = max(rate for rate in range(1, capacity)
+                if erlang_tail(rate, 0.2, workers, SERVICE_RATE) < 0.01)
     print(f"\nM/M/{workers}: {line['within_objective']}/s within the objective; theory {exact}/s")
     assert 0.85 * exact <= line["within_objective"] <= exact + 1
     assert line["capacity_low"] <= capacity <= line["capacity_high"] < 1.2 * capacity

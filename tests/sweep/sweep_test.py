@@ -124,7 +124,7 @@ class Grid(SweepCase):
             self.assertLessEqual(min(values), int(cell["p99_ns"]))
             self.assertEqual(max(int(row["max_ns"]) for row in asked), int(cell["max_ns"]))
             self.assertEqual(bool(cell["p99_low_ns"]), len(values) >= 6)
-            self.assertIn(f"loss={cell['network.loss']}", shown)
+            self.assertIn(cell["network.loss"], shown.split())
         self.assertGreater(int(cells[2]["dropped"]), int(cells[1]["dropped"]))
 
     def test_a_cell_is_the_run_that_its_arguments_say(self):
