@@ -55,6 +55,8 @@ class Recorder : public Observer {
   // Whether the run should measure ServiceReport::tiers and ServiceReport::slowest, which takes
   // time and memory for each request.
   virtual bool wants_tiers() const { return false; }
+  // Whether somebody reads the findings of the run, and the latencies and failures in its samples.
+  virtual bool wants_findings() const { return true; }
 };
 
 // The number of times that any node reached a coverage goal.
@@ -212,6 +214,8 @@ struct RunOptions {
   bool finds_outage_causes = false;
   // Whether a run whose work is cancelled returns what it has seen, with the reason "interrupted".
   bool keeps_partial_result = false;
+
+  bool is_recorded() const { return recorder != nullptr && recorder->wants_findings(); }
 };
 
 // A run lasts until the end of the scenario, an exhausted budget, or the first violation. To get

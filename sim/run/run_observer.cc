@@ -54,10 +54,10 @@ std::vector<CheckInfo> wanted_checks(const Scenario& scenario, const RunDemands&
 }
 
 // Returns the collectors of metrics for this run. The list begins with the narrators, which only
-// write sentences for the report, so a run without a recorder skips them.
+// write sentences for the report, so a run that is not recorded skips them.
 std::span<const MeterInfo> wanted_meters(const RunOptions& options) {
   std::span<const MeterInfo> all = meters();
-  while (options.recorder == nullptr && !all.empty() && !all.front().narrator.empty()) {
+  while (!options.is_recorded() && !all.empty() && !all.front().narrator.empty()) {
     all = all.subspan(1);
   }
   return all;
@@ -74,7 +74,7 @@ RunObserver::RunObserver(const Scenario& scenario, const RunDemands& demands,
       checks_(scenario.node_groups(), scenario.groups.size(), wanted_checks(scenario, demands),
               wanted_meters(options)),
       history_(demands.checks && needs_history(scenario), min_failure_latency(scenario)),
-      metrics_(scenario, history_, injector, recorder_ != nullptr),
+      metrics_(scenario, history_, injector, options.is_recorded()),
       client_group_(scenario.groups.size()),
       voters_(initial_voters(scenario)),
       watches_links_(scenario.check.while_faults_stand()),

@@ -27,7 +27,7 @@ struct RunView {
   const WorkloadDriver* driver;  // This is null unless the workload is a template.
 
   // Only a recorded run has findings, so that they cost a sweep nothing.
-  bool is_recorded() const { return options.recorder != nullptr; }
+  bool is_recorded() const { return options.is_recorded(); }
 };
 
 }  // namespace ballast

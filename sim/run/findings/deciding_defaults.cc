@@ -6,7 +6,7 @@
 namespace ballast {
 
 bool DecidingDefaults::is_wanted() const {
-  return run_.options.recorder != nullptr && !run_.scenario.has_random_faults;
+  return run_.is_recorded() && !run_.scenario.has_random_faults;
 }
 
 void DecidingDefaults::on_operation(const HistoryLine& line) {
