@@ -24,6 +24,7 @@ ALLOWED = {
     ("global", "sim/output/files/invocation.cc"): "the name of the program, which no run reads",
     ("closure", "sim/sweep/shrink/search.h"): "generates candidates, as above",
     ("clock", "sim/trials/wall_clock.cc"): "progress, and the user's time limits; no run reads it",
+    ("dependencies", "sim/cli/command_line.cc"): "<malloc.h>, only where glibc has it",
     ("dependencies", "sim/trials/resources.cc"): "asks the kernel for the CPUs and the memory",
     ("file", "sim/trials/resources.cc"): "the limits of a container, for the number of jobs",
     ("thread", "sim/nemesis/baseline_runs.h"): "the threads of a sweep share one result",

@@ -26,6 +26,10 @@
 #include "sim/output/files/version.h"
 #include "sim/run/watchdog.h"
 
+#ifdef __GLIBC__
+#include <malloc.h>
+#endif
+
 namespace ballast {
 namespace {
 
@@ -282,6 +286,15 @@ ExitCode execute_and_report_errors(const std::vector<std::string>& words) {
   return ExitCode::internal_error;
 }
 
+// By default glibc returns the memory of a finished run to the kernel, and the next run faults it
+// in again. These limits are the highest that glibc would choose by itself.
+void keep_freed_memory() {
+#ifdef __GLIBC__
+  mallopt(M_MMAP_THRESHOLD, 32 << 20);
+  mallopt(M_TRIM_THRESHOLD, 64 << 20);
+#endif
+}
+
 }  // namespace
 
 CommandSpec program_spec() {
@@ -316,6 +329,7 @@ int run_command_line(int argc, const char* const* argv) {
   watch_for_endless_handlers(report_stuck_handler);
   std::signal(SIGXFSZ, SIG_IGN);  // a file size limit becomes a write error, like a full disk
   std::signal(SIGCHLD, SIG_DFL);  // an inherited SIG_IGN would hide the end of a program
+  keep_freed_memory();
   return static_cast<int>(execute_and_report_errors({argv + 1, argv + argc}));
 }
 
