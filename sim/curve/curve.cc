@@ -43,9 +43,11 @@ CapacityGain gain_of(const Upgrade& upgrade, const CurveLine& before, const Curv
   const auto clearly_keeps_up = [](const CurvePoint& point) {
     return point.keeps_up == Certainty::clearly_true;
   };
-  const bool has_least_gain =
-      is_closed ? std::cmp_greater_equal(percent, CapacityGain::least_percent)
-                : percent > 0 && std::ranges::any_of(after.points, clearly_keeps_up);
+  const bool is_clear = (after.capacity_interval && after.capacity_interval->low > 0) ||
+                        std::ranges::any_of(after.points, clearly_keeps_up);
+  const bool has_least_gain = is_closed
+                                  ? std::cmp_greater_equal(percent, CapacityGain::least_percent)
+                                  : percent > 0 && is_clear;
   if (!has_least_gain) return gain;
   gain.percent = static_cast<std::uint64_t>(percent);
   gain.full_resource = full_resource_at(*after.heaviest(), upgrade.scenario);

@@ -70,8 +70,9 @@ struct CurveLine {
   std::optional<ConfirmedLoad> confirmed;
   Imprecision imprecision;
   // This is not 0 if retries make the system collapse by chance. The capacity then holds only for
-  // about this many requests.
+  // about this many requests, and the confirmed load stays at least the headroom below it.
   std::uint64_t requests_without_collapse = 0;
+  static constexpr std::uint64_t collapse_headroom_percent = 10;
   // The share of the requests that the faults cost at a light load, in millionths. These failures
   // are no sign of overload.
   std::uint64_t cost_of_faults = 0;

@@ -28,7 +28,7 @@ constexpr std::uint64_t max_latency_events = 1'000'000;
 constexpr std::uint64_t max_runs_with_faults = 24;
 
 // The picture has points near these percents of the capacity, and in overload.
-constexpr std::uint64_t light_percents[] = {5, 25, 50, 70, 85};
+constexpr std::uint64_t light_percents[] = {5, 25, 50, 65, 80};
 constexpr std::uint64_t overload_percents[] = {130, 300};
 // An overload has only a goodput, which varies little.
 constexpr std::uint64_t overload_runs = 2;
@@ -113,6 +113,8 @@ LineSearch LineSearch::for_upgrade(const Scenario& upgraded) const {
   const OfferedLoad heaviest = own.heaviest()->load;
   search.fixed_requests_ = measured_.at(heaviest).plan.requests;
   search.has_given_loads_ = heaviest.clients > 0;
+  if (!has_given_loads_ && !capacity_.is_imprecise && runs_for(capacity_.effort) == least_few_runs)
+    search.steady_original_ = {own.capacity, own.capacity_interval.value()};
   search.least_gain_ =
       heaviest.clients > 0
           ? heaviest
@@ -133,6 +135,7 @@ std::vector<LineSearch::WantedRun> LineSearch::begin_round() {
   if (seeks_capacity || purpose_ != Purpose::whole_line) return round_;
   place_points();
   measure_overload();
+  keep_objective_from_collapse();
   if (options_->objective && round_.empty() && !narrow(objective_)) confirm_objective();
   for (const Measured* each : vague_points()) {
     if (may_grow(*each, max_latency_events)) want(each->point.load, each->effort + 1);
@@ -147,9 +150,10 @@ void LineSearch::add(const WantedRun& wanted, LoadRun run) {
 }
 
 void LineSearch::end_round() {
-  const PointCriteria criteria{options_->metrics, options_->objective, light_.cost_of_faults,
-                               !scenario_->faults.empty()};
+  PointCriteria criteria{options_->metrics, options_->objective, light_.cost_of_faults,
+                         !scenario_->faults.empty()};
   for (auto& [load, measured] : std::exchange(planned_, {})) {
+    criteria.is_confirmation = measured.has_fresh_seeds;
     measured.point = point_of(load, measured.runs, criteria);
     measured_[load] = std::move(measured);
   }
@@ -231,7 +235,10 @@ bool LineSearch::want(OfferedLoad load, Effort effort) {
       known.effort = effort;
       return false;
     }
-    if (keeps_runs) next = {effort, known.plan, known.runs, {}};
+    // The first run was a long one if the load might then have been near the capacity.
+    const bool is_too_long =
+        known.effort == one_run && known.plan.requests > next.plan.requests * 2;
+    if (keeps_runs && !is_too_long) next = {effort, known.plan, known.runs, {}};
   }
   order(load, std::move(next), runs_for(effort));
   return true;
@@ -292,9 +299,10 @@ LineSearch::Around LineSearch::around(const Boundary& boundary) const {
 bool LineSearch::begin() {
   if (purpose_ == Purpose::upgrade) {
     if (want(least_gain_, has_given_loads_ ? all_runs : one_run) || has_given_loads_) return true;
-    // One run rejects an upgrade only if it has missed half of the additional load.
+    // Unless the system is steady, one run rejects an upgrade only if it has missed half of the
+    // additional load.
     const CurvePoint& first = measured_.at(least_gain_).point;
-    if (first.is_overloaded() &&
+    if (first.is_overloaded() && !steady_original_ &&
         first.unserved() * 200 < first.invoked * CapacityGain::least_percent)
       want(least_gain_, few_runs);
     return first.is_overloaded();
@@ -329,7 +337,7 @@ bool LineSearch::look_further(const Around& known) {
   return want(moved({guess}, -2), one_run) | want(moved({guess}, 1), one_run);
 }
 
-// Orders two loads between the last true and the first false one, if those are far apart.
+// Orders loads between the last true and the first false one, if those are far apart.
 bool LineSearch::split_gap(const Boundary& boundary, const Around& known) {
   const CurvePoint &low = known.last_true->point, &high = known.first_false->point;
   const std::int64_t gap = step_of(high.load) - step_of(low.load);
@@ -341,6 +349,13 @@ bool LineSearch::split_gap(const Boundary& boundary, const Around& known) {
       if (moved(low.load, interval_steps) < above && below < moved(high.load, -1))
         return want(below, one_run) | want(std::min(above, high.load), one_run);
     }
+  }
+  // Further runs have overturned the answer at one end, so the boundary has moved just beyond it.
+  const Effort at_low = known.last_true->effort, at_high = known.first_false->effort;
+  if (&boundary == &capacity_ && boundary.effort > one_run && at_low != at_high) {
+    const std::int64_t steps = std::max<std::int64_t>(gap / 8, 2);
+    return want(at_low < at_high ? moved(high.load, -steps) : moved(low.load, steps),
+                boundary.effort);
   }
   return want(moved(low.load, gap / 3), boundary.effort) |
          want(moved(high.load, -gap / 3), boundary.effort);
@@ -360,6 +375,15 @@ bool LineSearch::repeat_refuted(Boundary& boundary, const Around& known) {
   return false;
 }
 
+// Three runs give a clear answer only if their mean lies 2.92 standard errors from the limit, which
+// is 1.69 standard deviations of one run. So if three were enough for the original system, a single
+// run at an end of its interval errs with a probability below 5 %. The upgraded system is taken to
+// vary as little. Near the least gain, one lucky run would name a false bottleneck, so more decide.
+bool LineSearch::single_runs_decide(const Around& known) const {
+  return steady_original_ && known.last_true != nullptr && known.first_false != nullptr &&
+         step_of(known.last_true->point.load) >= interval_steps;
+}
+
 bool LineSearch::narrow(Boundary& boundary) {
   const Around known = around(boundary);
   if (&boundary == &capacity_ && !has_given_loads_ && look_further(known)) return true;
@@ -371,6 +395,7 @@ bool LineSearch::narrow(Boundary& boundary) {
   const Measured& inner = known.last_true != nullptr ? *known.last_true : *known.first_false;
   const Measured& outer = known.first_false != nullptr ? *known.first_false : inner;
   const OfferedLoad low = inner.point.load, high = outer.point.load;
+  if (single_runs_decide(known)) return want(moved(low, 1), one_run);
   boundary.effort = std::max(
       {boundary.effort, least_effort(low), &boundary == &objective_ ? all_runs : few_runs});
   const std::int64_t gap = step_of(high) - step_of(low);
@@ -449,6 +474,18 @@ bool LineSearch::has_collapsed(const Around& known) const {
   });
 }
 
+// No run is long enough to show that a load never collapses. But the rate of collapses falls
+// steeply with the load: a queue that collapsed once in 50,000 requests at 548/s did so once in
+// 600,000 at 497/s. So a load that somebody will plan with keeps its distance from the capacity.
+void LineSearch::keep_objective_from_collapse() {
+  const Around known = around(capacity_);
+  if (!has_collapsed(known)) return;
+  const std::uint64_t safe =
+      known.last_true->point.load.milli * (100 - CurveLine::collapse_headroom_percent) / 100;
+  for (auto at = measured_.upper_bound({safe}); at != measured_.end(); ++at)
+    at->second.point.meets_objective = Certainty::clearly_false;
+}
+
 // --- The other points ----------------------------------------------------------------------------
 
 // Adds a point for each of the percents, unless the search has passed near it.
@@ -487,7 +524,13 @@ void LineSearch::measure_overload() {
       continue;
     const OfferedLoad limit = known.last_true != nullptr ? known.last_true->point.load : load;
     Measured next;
-    next.plan = {requests_for(limit, least_effort(limit)), false, InOverload::settles};
+    const std::uint64_t at_limit = requests_for(limit, least_effort(limit));
+    next.plan = {at_limit, false, InOverload::settles, at_limit};
+    // Far beyond the capacity, a window need not tell a slow drift from an overload.
+    if (!has_given_loads_ && fixed_requests_ == 0) {
+      const std::uint64_t enough = for_precision(least_boundary_requests, options_->precision);
+      next.plan.requests = std::min(at_limit, enough / min_runs_for_interval);
+    }
     // If it keeps up after all, its warm-up has been as long as the runs of two levels more.
     const bool may_grow = scenario_->faults.empty() && fixed_requests_ == 0;
     next.effort = std::max(least_effort(limit), all_runs) + (may_grow ? 2 : 0);
@@ -558,8 +601,11 @@ std::optional<LoadInterval> LineSearch::capacity_interval(const CurveLine& line)
     const std::uint64_t least = options_->precision.of(line.capacity);
     exact = {std::min(milli(rate.low), line.capacity - least),
              std::max(milli(rate.high), line.capacity + least)};
+  } else if (const Around known = around(capacity_); single_runs_decide(known)) {
+    const auto& [capacity, interval] = *steady_original_;
+    exact = {line.capacity * interval.low / capacity,
+             known.first_false->point.load.milli * interval.high / capacity};
   } else {
-    const Around known = around(capacity_);
     if (known.clearly_false == nullptr) return std::nullopt;
     const std::uint64_t too_much = known.clearly_false->point.load.milli;
     // Runs that have missed a rare long queue all agree, so they never give less than the

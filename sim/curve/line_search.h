@@ -24,6 +24,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "sim/curve/curve.h"
@@ -125,7 +126,11 @@ class LineSearch {
   bool want_clear_neighbours(Boundary& boundary, const Around& known);
   bool find_clear_ends(const Boundary& boundary, const Around& known);
   bool confirm_objective();
+
+  // --- How far the runs can be trusted ---
+  bool single_runs_decide(const Around& known) const;
   bool has_collapsed(const Around& known) const;
+  void keep_objective_from_collapse();
 
   // --- The other points ---
   void place_points();
@@ -143,6 +148,8 @@ class LineSearch {
   bool has_given_loads_;
   std::uint64_t fixed_requests_;  // If this is not 0, each window has so many.
   OfferedLoad least_gain_;        // An upgrade is worth a search if it keeps up with this load.
+  // An upgrade has the capacity of the original system here, if few runs were enough to find that.
+  std::optional<std::pair<std::uint64_t, LoadInterval>> steady_original_;
 
   Boundary capacity_{&CurvePoint::keeps_up};
   Boundary objective_{&CurvePoint::meets_objective, few_runs};

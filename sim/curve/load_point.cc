@@ -27,10 +27,14 @@ constexpr std::int64_t max_open_requests = 200'000;
 // Finds the window of a run, measures it, and then stops the run.
 class LoadWindow final : public Recorder {
  public:
-  LoadWindow(std::uint64_t requests, InOverload in_overload)
-      : requests_(requests), in_overload_(in_overload), next_warmup_test_(requests / 2) {}
+  LoadWindow(const LoadPlan& plan, OfferedLoad load)
+      : requests_(std::max(plan.requests, requests_per_open_request * load.clients)),
+        in_overload_(plan.in_overload),
+        warms_up_for_(std::max(requests_, plan.warms_up_for)),
+        next_warmup_test_(warms_up_for_ / 2) {}
 
   OccurrenceMask wants() const override { return 0; }
+  bool wants_findings() const override { return false; }
   void see(const Occurrence&, const World&) override {}
 
   void begin(const Scenario& scenario, const World& world) override {
@@ -135,7 +139,7 @@ class LoadWindow final : public Recorder {
       const RequestCounts recent{.invoked = latest,
                                  .ok = latest,
                                  .backlog_growth = growth_between(invoked - latest, invoked)};
-      return recent.keep_up() || invoked >= max_settling_windows * requests_;
+      return recent.keep_up() || invoked >= max_settling_windows * warms_up_for_;
     }
     return warmup_.has_warmed_up() || is_over(start_, now, max_window_factor * requests_ / 2);
   }
@@ -172,6 +176,7 @@ class LoadWindow final : public Recorder {
 
   std::uint64_t requests_;
   InOverload in_overload_;
+  std::uint64_t warms_up_for_;
   SteadyState warmup_{StatisticsSpec{}};  // It hears the requests until the window begins.
   std::uint64_t next_warmup_test_;
   const World* world_ = nullptr;
@@ -344,8 +349,7 @@ Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t se
 LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed,
                      const LoadPlan& plan) {
   const Scenario s = under_load(scenario, load, seed);
-  LoadWindow window(std::max(plan.requests, requests_per_open_request * load.clients),
-                    plan.in_overload);
+  LoadWindow window(plan, load);
   RunDemands demands = demands_of(s);
   demands.checks = plan.checks;
   demands.follows_open_requests = false;

@@ -99,6 +99,8 @@ struct LoadPlan {
   std::uint64_t requests = 0;  // The window has at least this many, unless the scenario has faults.
   bool checks = false;         // Whether the safety checks judge the run.
   InOverload in_overload = InOverload::completes;
+  // A run that settles warms up as for a window of this many requests, if that is more.
+  std::uint64_t warms_up_for = 0;
 };
 
 // REQUIRES that why_load_is_fixed() is empty.

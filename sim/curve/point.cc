@@ -95,9 +95,13 @@ Certainty judge_objective(const CurvePoint& point, const CompleteRuns& runs,
     return is_met ==
            (objective.status_for(run->metrics.value(objective.metric)) == BoundStatus::met);
   };
+  const auto widened = [&](WideSigned end) {
+    return is_met && criteria.is_confirmation ? std::max<WideSigned>(2 * end - estimate.value, 0)
+                                              : end;
+  };
   const bool is_certain =
       estimate.low && estimate.high
-          ? meets(*estimate.low) == meets(*estimate.high)
+          ? meets(widened(*estimate.low)) == meets(widened(*estimate.high))
           : runs.size() >= min_runs_for_interval && std::ranges::all_of(runs, agrees);
   if (is_met) return is_certain ? Certainty::clearly_true : Certainty::likely_true;
   return is_certain ? Certainty::clearly_false : Certainty::likely_false;

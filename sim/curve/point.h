@@ -55,6 +55,10 @@ struct PointCriteria {
   std::optional<Requirement> objective;  // It bounds one of the metrics.
   std::uint64_t cost_of_faults = 0;      // See RequestCounts::keep_up().
   bool has_faults = false;
+  // The load was chosen because the first half of its runs looked good. Such runs have often missed
+  // the rare long queues, and then agree with each other too well. So the objective is clearly met
+  // only with twice the usual margin.
+  bool is_confirmation = false;
 };
 
 // Leaves out the runs that have not completed their window.

@@ -223,8 +223,8 @@ def judge(number, folder):
     (folder / "s.json").write_text(json.dumps(system.scenario))
     told = json.loads(simulator.ballast(
         "curve", folder / "s.json", "--objective", f"p99={nanoseconds(system.bound)}", "--seeds",
-        f"{1000 * number}..{1000 * number + 2}", "--no-plot", "--no-bottleneck", "--json", "--jobs",
-        "1", "--out", folder / "out").stdout)
+        f"{1000 * number}..{1000 * number + 2}", "--no-plot", "--json", "--jobs", "1",
+        "--out", folder / "out", *([] if kind is queues else ["--no-bottleneck"])).stdout)
     line, = told["lines"]
     capacity, within = line["capacity"], line["within_objective"]
     held = {"capacity": [system.keeps_up(capacity / (1 + PRECISION))
@@ -240,6 +240,12 @@ def judge(number, folder):
                         <= (point["p99_ns"]["high"] or math.inf) for point in line["points"]
                         if point["offered"] < true_capacity * (1 - PRECISION)
                         and not point["overloaded"]]
+        # At twice the speed, everything happens as before, in half the time.
+        faster = 2 * last_true(lambda rate: system.tail(rate, 2 * system.timeout) <= MAY_FAIL, 0,
+                               system.full)
+        held["gain"] = [gain["percent"] > 0
+                        and gain["low"] <= 100 * (faster / true_capacity - 1) <= gain["high"]
+                        for gain in line["gains"] if gain["doubled"] == "speed"]
         errors = f"{capacity / true_capacity - 1:+.1%} {(within or 0) / true_within - 1:+.1%}"
     print(number, kind.__name__, errors, [name for name in held if not all(held[name])],
           [note["code"] for note in told["notes"]], flush=True)
@@ -251,7 +257,8 @@ def test_the_promises_hold_on_random_systems(folder):
         systems = list(pool.map(lambda number: judge(number, folder / str(number)),
                                 chosen_cases(range(1, 101), int)))
     # `close` says that the confirmed load lies within the width of its interval below the truth.
-    least_shares = {"capacity": 0.9, "confirmed": 0.95, "interval": 0.9, "close": 0.8, "band": 0.9}
+    least_shares = {"capacity": 0.9, "confirmed": 0.95, "interval": 0.9, "close": 0.8, "band": 0.9,
+                    "gain": 0.9}
     counts = {name: [each for held in systems for each in held.get(name, [])]
               for name in least_shares}
     print({name: f"{sum(each)} of {len(each)}" for name, each in counts.items()})

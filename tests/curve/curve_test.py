@@ -123,8 +123,12 @@ class Curve(simulator.Case):
     def test_a_collapse_by_retries_is_named(self):
         storm = {"nodes": {"web": ENDPOINTS["nodes"]["fast"]},
                  "workload": {"attempts": 3, "retry_after": "100ms", "timeout": "300ms"}}
-        self.curve(storm, "--no-bottleneck")
+        self.curve(storm, "--no-bottleneck --objective p50=100ms")
         require_note(self.summary(), "retry_storm")
+        # The median is far below its bound until the collapse, so only the headroom limits it.
+        line, = self.summary()["lines"]
+        heaviest = max(each["offered"] for each in line["points"] if not each["overloaded"])
+        self.assertTrue(0.7 * heaviest < line["within_objective"] <= 0.9 * heaviest)
         self.curve(storm, "--no-bottleneck --set workload.attempts=1")
         self.assertNotIn("retry_storm", [each["code"] for each in self.summary()["notes"]])
 

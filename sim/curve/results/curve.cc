@@ -396,10 +396,14 @@ std::vector<Note> precision_notes(const CurveLine& line, const CurveOptions& opt
                                     joined(vague, " and for "))));
   }
   if (line.requests_without_collapse > 0) {
-    notes.push_back(Note("retry_storm",
-                         formatted("retries make the system collapse by chance; the capacity has "
-                                   "held for {}, and a longer time may see a collapse at less",
-                                   counted(line.requests_without_collapse, "request"))));
+    std::string text = formatted(
+        "retries make the system collapse by chance; the capacity has held for {}, and a longer "
+        "time or a burst may bring a collapse at less",
+        counted(line.requests_without_collapse, "request"));
+    if (options.objective)
+      text += formatted(". So no load within {} % of it counts as meeting the objective",
+                        CurveLine::collapse_headroom_percent);
+    notes.push_back(Note("retry_storm", text));
   }
   return notes;
 }
