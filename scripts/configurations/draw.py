@@ -144,6 +144,8 @@ class Draw:
             others = [name for name in (*TRIGGERS, *actions) if name not in chosen]
             if trigger != "every":
                 others.append("per_node")
+            if trigger in ("at", "every"):
+                others.append("delay")
             is_instant = chosen[1] in self.options.instant_faults
             if is_instant:
                 others.append("until")

@@ -28,6 +28,9 @@ struct AppliedFault {
   // Whether the fault has a duration or an `until`.
   bool has_scheduled_end = false;
   bool ended = false;
+  // Restarts have brought up all its nodes. The faults `after` it need not wait for its `for`.
+  bool is_undone = false;
+  bool is_end_announced = false;
   LinkSet flapping_links;
   // The cuts and link conditions that the fault has imposed. A Swizzle has one entry for each
   // period in which it blocks links, and the entry is empty outside that period.

@@ -130,7 +130,9 @@ WakeDelay begin(const Restart& restart, FaultContext& context) {
     for (const std::size_t index : context.active_indices) {
       AppliedFault& applied = context.faults[index];
       if (std::erase(applied.nodes_held_down, node) == 0) continue;
-      if (applied.nodes_held_down.empty() && !applied.has_scheduled_end) applied.ended = true;
+      if (!applied.nodes_held_down.empty()) continue;
+      applied.is_undone = !applied.action.is<CrashLoop>();
+      if (!applied.has_scheduled_end) applied.ended = true;
     }
   }
   return std::nullopt;

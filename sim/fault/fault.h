@@ -130,7 +130,7 @@ void write_json(JsonWriter& w, const FaultAction& action);
 TypeInfo options_info(const FaultAction& action);
 
 // One entry of a fault schedule. The fault fires at `at`. With `every`, `when` or `after`, it fires
-// whenever that trigger does, from `at` on.
+// whenever that trigger does; the first two are armed from `at` on.
 struct Fault {
   std::string id;  // The `after` of another fault refers to this name.
   Time at;

@@ -54,6 +54,21 @@ void read_until(const Value& v, ObjectReader& object, Fault& out, Reader& r) {
   object.fail();
 }
 
+void read_gaps(ObjectReader& object, Fault& out, Reader& r) {
+  const Value* every = object.take("every");
+  if (every == nullptr) return;
+  const Reader::Level level = r.enter("every");
+  Distribution& gaps = out.every.emplace();
+  if (!read(*every, gaps, r)) {
+    object.fail();
+  } else if (gaps.max() < Fault::min_firing_gap) {
+    r.error(ErrorCode::wrong_value, every->at,
+            std::string(r.path()) + " is never more than " + to_text(gaps.max()) +
+                "; the gap between firings must be at least a microsecond");
+    object.fail();
+  }
+}
+
 // Reads `for`, which is a duration or a distribution of durations.
 void read_duration(const Value& v, ObjectReader& object, Fault& out, Reader& r) {
   const Value* given = v.find("for");
@@ -86,10 +101,21 @@ bool validate_per_node(const Value& v, Fault& fault, Reader& r) {
     return refuse("random gaps, or else all nodes fail at the same times");
   const Selector* nodes = nodes_option(fault.action);
   if (nodes == nullptr) return refuse(R"(a fault that has "nodes")");
+  const bool cuts_among_nodes = properties_of(fault.action).is_partition_shape &&
+                                !fault.action.is<DropInbound>() && !fault.action.is<DropOutbound>();
+  if (cuts_among_nodes) return refuse("a fault that can hit a single node");
   const auto is_known = [](const Selector::Part& part) {
     return part.node || !part.group.empty() || part.role == Role::all;
   };
   return std::ranges::all_of(nodes->parts, is_known) || refuse("nodes or groups, and no role");
+}
+
+bool validate_delay(const Value& v, const Fault& fault, Reader& r) {
+  if (fault.delay == Duration{} || fault.when || fault.after) return true;
+  return r.error(ErrorCode::conflict, v.find("delay")->key_at,
+                 formatted(R"({}: "delay" is the time from "when" or "after" to the fault; add it )"
+                           R"(to "at" instead, or give a duration with "for")",
+                           r.path()));
 }
 
 // The role "trigger" is valid only in a fault that has `when` or `after`.
@@ -160,19 +186,7 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
   ObjectReader object(v, r);
   out.where = v.at;
   object.may_have("id", out.id);
-  if (const Value* every = object.take("every")) {
-    const Reader::Level level = r.enter("every");
-    Distribution gaps;
-    if (!read(*every, gaps, r)) {
-      object.fail();
-    } else if (gaps.max() < Fault::min_firing_gap) {
-      r.error(ErrorCode::wrong_value, every->at,
-              std::string(r.path()) + " is never more than " + to_text(gaps.max()) +
-                  "; the gap between firings must be at least a microsecond");
-      object.fail();
-    }
-    out.every = gaps;
-  }
+  read_gaps(object, out, r);
   object.may_have("per_node", out.per_node);
   read_trigger(object, out.when, r);
   read_trigger(object, out.after, r);
@@ -207,6 +221,7 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
     const bool is_valid = read_action(named, out.action, r);
     if (!is_valid || !validate_trigger_role(out, r)) object.fail();
     if (is_valid && !validate_per_node(v, out, r)) object.fail();
+    if (is_valid && !validate_delay(v, out, r)) object.fail();
     for (const std::string_view key : {"for", "until"}) {
       if (!is_valid || v.find(key) == nullptr || has_duration(out.action)) continue;
       report_needless_end(named.name, *v.find(key), r);
@@ -256,7 +271,7 @@ void write_json(JsonWriter& w, const Fault& fault) {
 TypeInfo make_type_info(Type<Fault>, const Limits&) {
   std::vector<FieldInfo> fields{
       FieldInfo::optional("at", type_info<Time>(),
-                          "When the fault begins. With every, when or after: optional, the time "
+                          "When the fault begins. With every or when: optional, the time "
                           "from which that trigger is armed."),
       FieldInfo::optional("every", type_info<Distribution>(),
                           "Repeats the fault, with gaps from this distribution: \"5s\", or "
@@ -268,7 +283,7 @@ TypeInfo make_type_info(Type<Fault>, const Limits&) {
       named_member(type_info<When>()),
       named_member(type_info<After>()),
       FieldInfo::optional("delay", type_info<Duration>(),
-                          "The time from the trigger to the fault."),
+                          "With when or after: the time from that trigger to the fault."),
       FieldInfo::optional("id", TypeInfo::of(TypeInfo::Kind::text),
                           "A name for use in the \"after\" of other faults."),
       FieldInfo::optional("for", type_info<Distribution>(),

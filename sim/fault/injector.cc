@@ -195,6 +195,11 @@ void FaultInjector::schedule_dependents(const Firing& firing, FaultBoundary poin
   }
 }
 
+void FaultInjector::announce_end(std::size_t applied_index, Time now) {
+  if (!std::exchange(applied_[applied_index].is_end_announced, true))
+    schedule_dependents(origins_[applied_index], FaultBoundary::end, now);
+}
+
 // A repeated trigger can leave very many firings due, so they form a heap.
 constexpr auto is_due_later = [](const auto& a, const auto& b) {
   return std::tuple(a.at, a.step, a.tie_breaker) > std::tuple(b.at, b.step, b.tie_breaker);
@@ -502,7 +507,10 @@ void FaultInjector::apply(const Fault& fault, const Firing& firing, World& world
   if (wake_after)
     schedule_step(saturating_add(world.now(), *wake_after), Step::wake, applied_index);
   schedule_dependents(firing, FaultBoundary::start, world.now());
-  if (applied_[applied_index].ended) schedule_dependents(firing, FaultBoundary::end, world.now());
+  // A fault may end at once, and a restart also ends the crashes of its nodes.
+  for (const std::size_t index : active_) {
+    if (applied_[index].ended || applied_[index].is_undone) announce_end(index, world.now());
+  }
   retire_ended_faults(world.now());
 }
 
@@ -515,7 +523,7 @@ void FaultInjector::wake(std::size_t index, World& world) {
       action.visit([&](const auto& a) { return ballast::wake(a, context); });
   if (wake_after) schedule_step(saturating_add(world.now(), *wake_after), Step::wake, index);
   if (!applied_[index].ended) return;
-  schedule_dependents(origins_[index], FaultBoundary::end, world.now());
+  announce_end(index, world.now());
   retire_ended_faults(world.now());
 }
 
@@ -526,7 +534,7 @@ void FaultInjector::end(std::size_t index, World& world) {
                        active_, index,   streams_[origins_[index].schedule_index]};
   const FaultAction action = applied_[index].action;
   action.visit([&](const auto& a) { ballast::end(a, context); });
-  schedule_dependents(origins_[index], FaultBoundary::end, world.now());
+  announce_end(index, world.now());
   retire_ended_faults(world.now());
 }
 

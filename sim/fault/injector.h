@@ -199,6 +199,7 @@ class FaultInjector {
   bool may_have_target(const WaitingFiring& waiting, const World& world) const;
   bool try_begin(WaitingFiring& waiting, World& world);
   void schedule_dependents(const Firing& firing, FaultBoundary point, Time now);
+  void announce_end(std::size_t applied_index, Time now);
   void count_firing(std::size_t index);
   void retry_waiting_firings(World& world);
   void end(std::size_t index, World& world);

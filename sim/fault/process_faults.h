@@ -284,7 +284,7 @@ struct Rollback {
       field("records", &Rollback::records, "The number of lost records, instead of a share."),
       field("bounded", &Rollback::bounded,
             "Whether to spare nodes so that a run damages at most a minority.")};
-  bool is_outside_fault_model() const { return !share.is_zero() || records.value_or(0) > 0; }
+  bool is_outside_fault_model() const { return records ? *records > 0 : !share.is_zero(); }
 };
 
 struct FireTimer {

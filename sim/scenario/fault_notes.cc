@@ -242,6 +242,9 @@ void note_faults(const Scenario& s, const Notes& notes) {
   for (std::size_t i = 0; i < s.faults.size(); ++i) {
     const FaultAction& action = s.faults[i].action;
     const std::string setting = formatted("faults.{}.{}", i, name_of(action));
+    if (s.faults[i].after && s.faults[i].at != Time{} && !s.has_random_faults)
+      notes.add("time_beside_after", formatted("faults.{}.at", i),
+                R"(does not postpone a fault with "after"; "delay" does)");
     note_roles_of_two_groups(s, action, setting, notes);
     if (!selects_role_of_front_end(s, action)) {
       if (const std::string why = idle.why(s.faults[i]); !why.empty())
