@@ -49,8 +49,9 @@ void Client::begin_request(std::uint32_t session_index, const Command& requested
   session.parts.reset(is_job ? workload_.fan_out : 1);
   session.attempts = 1;
   session.immediate_resends = 0;
+  const std::uint64_t request_number = (session.sequence - 1) / workload_.fan_out + 1;
   const std::uint32_t round_robin_index =
-      session_index + static_cast<std::uint32_t>(session.sequence);
+      session_index + static_cast<std::uint32_t>(request_number);
   session.route = server_chooser_.first_route(command.operation, round_robin_index, forced_target);
 
   append(context.effects->facts,
@@ -110,11 +111,13 @@ void Client::send_attempt(std::uint32_t session_index, StepContext& context) {
   }
 }
 
-void Client::retry_within_budget(std::uint32_t session_index, StepContext& context) {
-  ClientSession& session = sessions_[session_index];
+bool Client::spend_retry_budget(ClientSession& session, Time now) {
   session.was_retry_due = true;
-  if (!retry_budget_.try_spend(context.local_now, /*in_flight=*/0, /*retries_in_flight=*/0)) return;
-  server_chooser_.move_to_next_target(session.route);
+  return retry_budget_.try_spend(now, /*in_flight=*/0, /*retries_in_flight=*/0);
+}
+
+void Client::send_to_next_server(std::uint32_t session_index, StepContext& context) {
+  server_chooser_.move_to_next_target(sessions_[session_index].route);
   send_attempt(session_index, context);
 }
 
@@ -235,8 +238,9 @@ void Client::handle_connection_error(const ConnectionError& error, StepContext& 
       session.abandoned_sequence = session.sequence;
       end_request(session_index, outcome_of_refusal(operation), 0, context, reconnect_pause);
     } else if (operation != Operation::work &&
-               session.immediate_resends++ < max_immediate_resends) {
-      retry_within_budget(session_index, context);
+               session.immediate_resends++ < max_immediate_resends &&
+               spend_retry_budget(session, context.local_now)) {
+      send_to_next_server(session_index, context);
     }
   }
 }
@@ -256,12 +260,15 @@ void Client::handle_overload(std::uint32_t session_index, StepContext& context) 
 
 void Client::retry_unanswered(std::uint32_t session_index, StepContext& context) {
   ClientSession& session = sessions_[session_index];
-  if (++session.attempts < workload_.attempts || session.command.operation != Operation::work) {
+  // A retry that the budget denies is no attempt, so the request may ask again later.
+  const bool may_retry = spend_retry_budget(session, context.local_now);
+  if (may_retry) ++session.attempts;
+  if (session.attempts < workload_.attempts || session.command.operation != Operation::work) {
     retry_deadlines_.push({saturating_add(context.local_now, *workload_.retry_after), session_index,
                            session.sequence});
   }
   session.immediate_resends = 0;
-  retry_within_budget(session_index, context);
+  if (may_retry) send_to_next_server(session_index, context);
 }
 
 // Timeouts come first, so that a request is not retried at the instant at which it times out.

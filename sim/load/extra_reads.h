@@ -47,9 +47,11 @@ class FinalReadQueue {
 
   // Remembers the key of a command that carries a value to store.
   void note_command(const Command& command) {
-    if (schedule_ && command.value != 0 && command.operation != Operation::administer) {
-      changed_keys_.insert(command.key);
-    }
+    if (!schedule_ || command.operation == Operation::administer) return;
+    const bool may_store_zero = command.operation == Operation::delete_ ||
+                                command.operation == Operation::write ||
+                                command.operation == Operation::cas;
+    if (command.value != 0 || may_store_zero) changed_keys_.insert(command.key);
   }
   // Queues the reads of every server whose turn has come. Returns the time of the next turn, or
   // Time::max() if there is none.
