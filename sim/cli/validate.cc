@@ -51,7 +51,7 @@ ExitCode for_each_file(const Arguments& arguments, Examine examine) {
   std::vector<ResultRow> files;
   ExitCode code = ExitCode::held;
   for (const std::string& file : arguments.all("FILES")) {
-    ScenarioOptions options{file, {}, std::nullopt};
+    ScenarioOptions options{file, arguments.all("--set"), std::nullopt};
     options.recordings = arguments.text("--recordings");
     options.program = arguments.text("--program");
     const Loaded loaded = load(options);
@@ -130,6 +130,7 @@ CommandSpec validate_spec() {
       "> marks an event, < the answer and ! standard error.",
       {{"FILES", "", "Scenario files", Occurs::any_number},
        {"--program", "COMMAND", "Talk to this program; with FILES, put it in place of their first"},
+       set_option,
        recordings_option,
        allow_programs_option,
        json_option,
@@ -142,7 +143,8 @@ CommandSpec fingerprints_spec() {
   return {"fingerprints",
           "Run scenarios and show only their fingerprints",
           "Example:\n  ballast fingerprints scenarios/quick/raft_leader_crash.json",
-          {files_option, recordings_option, program_option, allow_programs_option, json_option},
+          {files_option, set_option, recordings_option, program_option, allow_programs_option,
+           json_option},
           execute_fingerprints};
 }
 

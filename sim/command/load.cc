@@ -23,6 +23,14 @@ std::optional<ForeignFormat>& foreign_format() {
   return format;
 }
 
+// A pipe can be read only once, but a comparison loads its file for each value.
+const FileText& standard_input() {
+  static const FileText text = read_file("/dev/stdin");
+  return text;
+}
+
+std::string shown_name(const std::string& file) { return file == "-" ? "stdin" : file; }
+
 }  // namespace
 
 FileText read_scenario_file(const std::string& file) {
@@ -56,9 +64,10 @@ ScenarioOptions without_changes(const ScenarioOptions& options) {
   return file;
 }
 
-Loaded load(const ScenarioOptions& options, std::vector<std::string>* varied_paths) {
+Loaded load(ScenarioOptions options, std::vector<std::string>* varied_paths) {
   Loaded loaded;
-  const FileText file = read_scenario_file(options.file);
+  const FileText file = options.file == "-" ? standard_input() : read_scenario_file(options.file);
+  options.file = shown_name(options.file);
   if (file.status != FileStatus::complete) {
     loaded.error = file.to_error(options.file);
     loaded.problems.add(file.error_code(), {loaded.problems.add_source(options.file)}, file.why);
@@ -83,7 +92,7 @@ Loaded load(const ScenarioOptions& options, std::vector<std::string>* varied_pat
 }
 
 std::string stem_of(const std::string& file) {
-  return folder_name(std::filesystem::path(file).stem().string());
+  return folder_name(std::filesystem::path(shown_name(file)).stem().string());
 }
 
 std::string folder_name(std::string text) {

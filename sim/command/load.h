@@ -27,7 +27,8 @@ ScenarioOptions without_changes(const ScenarioOptions& options);
 
 // Reads the file and applies --set and --until. On success, `varied_paths` receives the full path
 // of each varied setting, which the options may give by a short name.
-Loaded load(const ScenarioOptions& options, std::vector<std::string>* varied_paths = nullptr);
+// The file "-" is standard input.
+Loaded load(ScenarioOptions options, std::vector<std::string>* varied_paths = nullptr);
 
 FileText read_scenario_file(const std::string& file);
 

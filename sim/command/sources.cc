@@ -8,6 +8,7 @@
 #include "sim/scenario/embed.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/settings.h"
 #include "sim/trials/seeds.h"
 
 namespace ballast {
@@ -32,7 +33,8 @@ void mention_previous(const ResultDirectory& directory) {
   complain("ballast: the previous result is kept in " + visible(directory.previous()) + "\n");
 }
 
-NamedRun find_run(const std::string& path, const Arguments& arguments) {
+NamedRun find_run(const std::string& path, const Arguments& arguments,
+                  const std::vector<std::string>& changes) {
   std::error_code ignored;
   std::string file = path;
   std::optional<std::uint64_t> seed;
@@ -52,11 +54,18 @@ NamedRun find_run(const std::string& path, const Arguments& arguments) {
     run.repro = read_sources(sources, problems, arguments.text("--program"));
     if (!run.repro) throw problems.to_error();
     run.scenario = run.repro->scenario;
+    // A changed scenario is no longer the recorded one.
+    if (!changes.empty()) {
+      run.repro.reset();
+      value = parse_json(resolved_json(without_event_numbers(run.scenario)), file, problems);
+    }
   } else {
-    embed_recordings(*value, sources.texts[0].name, problems, arguments.text("--recordings"));
     replace_program(*value, arguments.text("--program"), problems);
-    programs().locate(*value, sources.texts[0].name, problems);
-    std::optional<Scenario> scenario = read_scenario(*value, problems, file);
+  }
+  if (!run.repro) {
+    ScenarioEditor editor(std::move(*value), sources.texts[0].name, arguments.text("--recordings"));
+    for (const std::string& assignment : changes) editor.set(assignment, "--set", problems);
+    std::optional<Scenario> scenario = editor.scenario(problems);
     if (!scenario || !problems.empty()) throw problems.to_error();
     run.scenario = std::move(*scenario);
   }

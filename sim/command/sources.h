@@ -25,7 +25,9 @@ struct NamedRun {
   std::optional<Repro> repro;  // set if the expected outcome is known
 };
 // Reads --recordings and --program. Throws InputError.
-NamedRun find_run(const std::string& path, const Arguments& arguments);
+// Each of the `changes` is an assignment as for --set.
+NamedRun find_run(const std::string& path, const Arguments& arguments,
+                  const std::vector<std::string>& changes = {});
 
 // Repeats the run that `path` names, for a page; see page_run_around().
 PageRun page_run_of(const NamedRun& given, const std::string& path, EventId event = {});

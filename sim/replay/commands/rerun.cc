@@ -1,6 +1,7 @@
 #include "sim/replay/commands/rerun.h"
 
 #include "sim/base/text.h"
+#include "sim/command/load.h"
 #include "sim/command/options.h"
 #include "sim/output/files/invocation.h"
 
@@ -13,11 +14,11 @@ Rerun::Rerun(const Arguments& arguments)
   if (until_ <= from_) {
     reject_value("--until", arguments.text("--until"), "a time after " + to_text(from_ - Time{}));
   }
-  named_ = find_run(arguments.text("RUN"), arguments);
+  named_ = find_run(arguments.text("RUN"), arguments, arguments.all("--set"));
   for (const std::string option : {"--from", "--until", "--recordings"}) {
     if (arguments.has(option)) words_ += " " + option + " " + shell_quoted(arguments.text(option));
   }
-  words_ += consent_arguments(arguments);
+  words_ += scenario_arguments({"", arguments.all("--set"), {}}) + consent_arguments(arguments);
 }
 
 RunOutcome Rerun::record(Recorder& recorder) {

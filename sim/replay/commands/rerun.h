@@ -19,7 +19,7 @@ inline constexpr OptionSpec window_until_option{
 // The members throw UsageError and InputError.
 class Rerun {
  public:
-  // Reads RUN, --from, --until, --recordings and --program.
+  // Reads RUN, --set, --from, --until, --recordings and --program.
   explicit Rerun(const Arguments& arguments);
 
   const Scenario& scenario() const { return named_.scenario; }

@@ -173,7 +173,7 @@ CommandSpec run_spec() {
           "  ballast run scenarios/quick/raft_leader_crash.json\n"
           "  ballast run scenarios/quick/raft_leader_crash.json --seed 7 --set network.loss=5%\n"
           "  ballast run scenarios/quick/raft_leader_crash.json --trace full --out /tmp/crash",
-          {file_option,
+          {{"FILE", "", "Scenario file, or - for standard input", Occurs::once},
            set_option,
            until_option,
            profile_option,

@@ -239,6 +239,7 @@ CommandSpec show_spec() {
       "Without --from, the diagram shows the end of the run, which is where a violation lies.\n"
       "Exit code 0 whatever the verdict, and 2 if there is nothing to show.",
       {rerun_option,
+       set_option,
        window_from_option,
        window_until_option,
        {"--node", "N", "Show only this node, as in n2 or c1; may be repeated", Occurs::any_number},

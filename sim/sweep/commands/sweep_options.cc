@@ -110,6 +110,9 @@ void read_shards(const Arguments& arguments, SweepCommand& command) {
                      "--shards goes with --emit; use --shard I/N to run one shard"};
   }
   if (!command.emit && !command.shard) return;
+  if (command.plot)
+    throw UsageError{ErrorCode::conflict,
+                     "--plot needs the whole sweep; merge the shards, and then use ballast plot"};
   if (command.until_covered) {
     throw UsageError{
         ErrorCode::conflict,
@@ -156,9 +159,6 @@ ExitCode execute_sweep(const Arguments& arguments) {
   command.expect_violation = expects_violation(arguments);
   command.metrics = arguments.text("--metrics");
   command.plot = arguments.has("--plot");
-  if (command.plot && (arguments.has("--shard") || arguments.has("--emit")))
-    throw UsageError{ErrorCode::conflict,
-                     "--plot needs the whole sweep; merge the shards, and then use ballast plot"};
   command.quiet = arguments.has("--quiet");
   command.format = format_of(arguments);
   command.color = arguments.choice("--color", command.color);

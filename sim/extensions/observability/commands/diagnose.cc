@@ -6,6 +6,7 @@
 #include "sim/base/text.h"
 #include "sim/cli/commands.h"
 #include "sim/command/interrupt.h"
+#include "sim/command/load.h"
 #include "sim/command/show_result.h"
 #include "sim/extensions/observability/commands/critical_path.h"
 #include "sim/extensions/observability/diagnosis/collector.h"
@@ -340,7 +341,8 @@ std::string command_for(std::string_view verb, const Arguments& arguments,
   for (const std::string& option : options) {
     if (arguments.has(option)) command += " " + option + " " + shell_quoted(arguments.text(option));
   }
-  return command + consent_arguments(arguments);
+  return command + scenario_arguments({"", arguments.all("--set"), {}}) +
+         consent_arguments(arguments);
 }
 
 std::vector<ResultLine> next_steps(const Report& report, const RunOutcome& outcome,
@@ -359,7 +361,7 @@ std::vector<ResultLine> next_steps(const Report& report, const RunOutcome& outco
     steps.push_back(
         {"violated", formatted("{} ended the run at {}", outcome.violations.front().property,
                                to_brief_text(outcome.ended))});
-    steps.push_back({"shrink", command_for("shrink", arguments, {})});
+    if (!arguments.has("--set")) steps.push_back({"shrink", command_for("shrink", arguments, {})});
   }
   return steps;
 }
@@ -431,6 +433,7 @@ CommandSpec diagnose_spec() {
           "Ranks suspects from the telemetry that operators have. Then takes each fault away and\n"
           "runs again with the same random choices. Exit code 2 if the cause stays unknown.",
           {rerun_option,
+           set_option,
            {"--critical-path", "", "Show where the time of the slowest successful request went"},
            {"--request", "N", "Show the critical path of this request, counted from 0"},
            {"--observed", "", "Use only telemetry: no knowledge of the faults, and no reruns"},

@@ -167,6 +167,7 @@ CommandSpec export_spec() {
           "Zipkin's page uploads one trace at a time (--request), and corrects clocks by itself.\n"
           "Exit code 2 if there is nothing to write.",
           {rerun_option,
+           set_option,
            {"--to", "", "The format of the file", Occurs::once, exporter_names},
            {"--out", "FILE", "The file to write; default a file in results/export/"},
            window_from_option,

@@ -28,8 +28,10 @@ ExitCode validate_or_talk(const Arguments& arguments) {
                                                 " goes with --program alone; leave out the files"};
     }
   } else if (arguments.has("--program")) {
-    if (arguments.has("--recordings"))
-      throw UsageError{ErrorCode::missing_argument, "--recordings needs a scenario file"};
+    for (const std::string option : {"--recordings", "--set"}) {
+      if (arguments.has(option))
+        throw UsageError{ErrorCode::missing_argument, option + " needs a scenario file"};
+    }
     return show_conversation(arguments);
   }
   return validate_spec().execute(arguments);
