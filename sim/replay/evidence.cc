@@ -92,6 +92,8 @@ std::uint64_t first_difference(const std::string& one, const std::string& other,
     const bool more = static_cast<bool>(std::getline(a, line_of_a));
     if (more != static_cast<bool>(std::getline(b, line_of_b))) return line;
     if (!more) return 0;
+    // An older version, whose failures had no reasons yet, has written all lines.
+    if (!has_errors && line_of_b == cut_history_line) return 0;
     if (!has_errors) line_of_b = without_error(line_of_b);
     // The files may differ only in the final newline.
     if (before_last_words(line_of_a) != before_last_words(line_of_b) || a.eof() != b.eof())

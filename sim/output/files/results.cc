@@ -482,6 +482,16 @@ RunDemands demands_for(const Scenario& scenario, const RecordOptions& options) {
   return demands;
 }
 
+void note_cut_history(const Recording& recording, RunOutcome& outcome) {
+  const std::optional<Time> at = recording.history_cut_at();
+  if (!at) return;
+  const std::string text = formatted(
+      "history.jsonl has reached {} MB at {}, and ends there; the checks and the "
+      "metrics cover the whole run, and --trace full writes the whole history",
+      max_history_bytes / 1'000'000, to_brief_text(*at));
+  outcome.notes.push_back(Note("history_cut_short", text).with("at", *at));
+}
+
 void write_trace(const TraceSink& trace, const ResultDirectory& directory,
                  const std::string& name) {
   std::ofstream file = directory.open(name);
@@ -522,6 +532,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   };
   result.outcome = record(with_history ? heard : scenario, recording, options.is_violated);
   recording.finish();
+  note_cut_history(recording, result.outcome);
   const bool exceeds_cap = with_history && recording.trace().left_out() > 0;
   const bool lacks_story = result.outcome.verdict == Verdict::violated && !teller;
   Recording repeat(exceeds_cap ? around_faults(wanted, recording, result.outcome.verdict)

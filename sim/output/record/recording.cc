@@ -32,6 +32,7 @@ Recording::Recording(const RecordingOptions& options, std::ostream* history)
       stops_at_size_(options.trace_cap == 0 && !options.selection),
       trace_(options.trace, options.selection.value_or(first_records(options.trace_cap))),
       history_(history),
+      has_history_cap_(options.trace != TraceLevel::none && options.trace != TraceLevel::full),
       metrics_(
           "from_ns,to_ns,invoked,ok,fail,info,failed_share,p50_ns,p99_ns,max_ns,sent,received,"
           "dropped,elections,nodes_up,routed,max_routed,moved\n") {
@@ -77,7 +78,13 @@ std::uint64_t Recording::trace_cap() const {
 }
 
 void Recording::line(const HistoryLine& line) {
-  if (history_ == nullptr) return;
+  if (history_ == nullptr || history_cut_at_) return;
+  if (has_history_cap_ && history_bytes_ >= max_history_bytes) {
+    history_cut_at_ = line.at();
+    lines_ += cut_history_line;
+    lines_ += '\n';
+    return;
+  }
   const std::size_t begin = lines_.size();
   JsonWriter w(lines_);
   const ClientOperation& op = *line.operation;

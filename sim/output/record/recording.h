@@ -27,6 +27,12 @@ struct RecordingOptions {
   RunProgress* progress = nullptr;  // also hears the repeats of the run
 };
 
+// Beside a trace below the level `full`, a history ends after this many bytes. Its last line then
+// says so, and keeps `ballast check` from passing a part for the whole.
+inline constexpr std::uint64_t max_history_bytes = 40'000'000;
+inline constexpr std::string_view cut_history_line =
+    R"({"type":"info","process":"nemesis","f":"history_cut_short"})";
+
 // The history goes to its stream as it comes, so that memory does not grow with it; without a
 // stream it is not written. Trace and metrics are taken from here when the run is over.
 class Recording final : public Recorder {
@@ -50,6 +56,8 @@ class Recording final : public Recorder {
   const TraceSink& trace() const { return trace_; }
   // Returns how many records a repeat of the run should keep. REQUIRES that some were left out.
   std::uint64_t trace_cap() const;
+  // Returns the time at which the history has reached max_history_bytes, if it has.
+  std::optional<Time> history_cut_at() const { return history_cut_at_; }
   const PackedTrace& packed() const { return packed_; }
   // A header line, and one line for each sample.
   const std::string& metrics_csv() const { return metrics_; }
@@ -82,6 +90,8 @@ class Recording final : public Recorder {
   PackedTrace packed_;
   OccurrenceMask packed_occurrences_ = 0;
   std::ostream* history_;
+  bool has_history_cap_;
+  std::optional<Time> history_cut_at_;
   const World* world_ = nullptr;        // during the run
   const Scenario* scenario_ = nullptr;  // likewise
   const ClientDialect* dialect_ = nullptr;

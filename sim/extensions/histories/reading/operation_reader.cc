@@ -150,6 +150,9 @@ void OperationReader::add(const ParsedLine& line) {
   if (!line.wrong.empty()) return complain(ErrorCode::wrong_value, line, std::string(line.wrong));
   note_time(line);
   if (line.has_process) return take(line);
+  if (line.by_nemesis && line.f == "history_cut_short")
+    return complain(ErrorCode::too_large, line,
+                    "the run has cut this history short; repeat it with --trace full");
   if (line.by_nemesis || (line.type == "info" && !is_operation(line))) {
     coverage_.nemesis_acted(std::string(line.f));
     return remark(line);
