@@ -4,6 +4,8 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/parts.h"
+#include "sim/base/rounded.h"
+#include "sim/base/text.h"
 #include "sim/cli/commands.h"
 #include "sim/command/load.h"
 #include "sim/command/show_result.h"
@@ -71,6 +73,61 @@ ExitCode for_each_file(const Arguments& arguments, Examine examine) {
   return !as_json || print(row_json({{"files", list_cell(files)}})) ? code : ExitCode::io_error;
 }
 
+// Removes all that would make the beginning of a run busier or calmer than the rest: the faults, a
+// workload whose rate changes, and the wait for any other. Returns the time that it has skipped.
+Duration make_pace_even(Scenario& scenario) {
+  scenario.faults.clear();
+  if (!scenario.workload) return {};
+  Workload& workload = *scenario.workload;
+  if (workload.script) workload.script->clear();
+  if (std::holds_alternative<Bursts>(workload.arrivals) ||
+      std::holds_alternative<RateCurve>(workload.arrivals) ||
+      !setting_of_recording(workload).empty()) {
+    workload.start = scenario.duration;
+    workload.stop.reset();
+    return {};
+  }
+  const Duration elected = std::min(workload.start, inactivity_timeout_of(scenario) * 5);
+  return std::exchange(workload.start, elected) - elected;
+}
+
+// Only a run can tell how fast events come. So this plays the beginning twice, with a few events
+// and with twice as many. The difference leaves out the start of the nodes.
+std::optional<Note> event_budget_warning(Scenario scenario) {
+  constexpr std::uint64_t max_probe_events = 20'000;
+  constexpr std::uint32_t max_probed_servers = 1'000;  // More need most of those events to start.
+  const auto has_program = [](const NodeGroup& group) { return group.program.has_value(); };
+  // With `statistics`, a run ends as soon as it is precise enough.
+  if (scenario.statistics || scenario.server_count() > max_probed_servers ||
+      std::ranges::any_of(scenario.groups, has_program))
+    return std::nullopt;
+  const std::uint64_t budget = scenario.budget.events;
+  const std::uint64_t step = std::clamp<std::uint64_t>(budget / 2, 1, max_probe_events);
+  const Duration skipped = make_pace_even(scenario);
+  std::vector<Time> ends;
+  for (const std::uint64_t events : {step, 2 * step}) {
+    scenario.budget.events = events;
+    const RunOutcome probe = run(scenario, demands_of(scenario).for_measuring());
+    if (probe.counters.events < events) return std::nullopt;
+    ends.push_back(probe.ended + skipped);
+  }
+  const Wide spent_at = static_cast<Wide>(ends[0].ns) +
+                        static_cast<Wide>((ends[1] - ends[0]).ns) * (budget - step) / step;
+  Duration busy = scenario.length();
+  if (const auto& workload = scenario.workload;
+      workload && workload->stop > ends[0] - Time{} - skipped)
+    busy = std::min(busy, *workload->stop);
+  if (spent_at >= static_cast<Wide>(busy.ns)) return std::nullopt;
+  return setting_note(
+             "event_budget_too_small", "budget.events",
+             formatted("is {}; at the pace of its beginning, the run uses that up after {} of "
+                       "its duration, and ends as inconclusive",
+                       with_commas(budget),
+                       share_text(static_cast<std::uint64_t>(spent_at),
+                                  static_cast<std::uint64_t>(scenario.length().ns))))
+      .with("at", Time{static_cast<std::int64_t>(spent_at)});
+}
+
 Result validate(const std::string& file, const Scenario& scenario) {
   Result result{.title = scenario.name,
                 .headline = visible(file) + ": ok",
@@ -83,6 +140,8 @@ Result validate(const std::string& file, const Scenario& scenario) {
   }
   if (std::string split = votes_will_split(scenario); !split.empty())
     result.notes.push_back({"votes_will_split", std::move(split)});
+  if (std::optional<Note> warning = event_budget_warning(scenario))
+    result.notes.push_back(std::move(*warning));
   for (Note& note : result.notes) note.message = visible(note.message);
   const std::vector<std::string> groups = summaries_of(scenario);
   for (const std::string& line : groups) result.listing += formatted("  {}\n", line);
