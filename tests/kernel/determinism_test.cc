@@ -324,7 +324,8 @@ TEST_CASE("a warm world that writes allocates for its journals alone") {
   const std::uint64_t before = allocations();
   sim.run_until(2_s);
   CHECK(sim.world.counters().events - events > 100'000);
-  CHECK(allocations() - before <= 4);  // two journals grow fourfold
+  // Two journals fill nine pages of two blocks each, and their lists of pages grow fourfold.
+  CHECK(allocations() - before <= 2 * (9 * 2 + 2));
 }
 
 }  // namespace determinism_test

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "sim/base/assert.h"
+#include "sim/base/paged_list.h"
 #include "sim/protocol/fact.h"
 
 namespace ballast::raft {
@@ -87,37 +88,38 @@ class Log {
 
   // Up to `most` entries from `first` on. REQUIRES first > base_index().
   std::vector<Entry> from(LogIndex first, std::uint64_t most) const {
-    const auto begin = entries_.begin() + static_cast<std::ptrdiff_t>(place(first));
     const std::uint64_t count = std::min(most, last_index().value - first.value + 1);
-    return {begin, begin + static_cast<std::ptrdiff_t>(count)};
+    return entries_.slice(place(first), place(first) + count);
   }
 
   // The first index after all entries of terms below `term`. Terms never decrease along a log, so
   // this is the first entry of `term` if the log holds one.
   LogIndex begin_of(Term term) const {
-    const auto at =
-        std::lower_bound(entries_.begin(), entries_.end(), term,
-                         [](const Entry& entry, Term below) { return entry.term < below; });
-    return {base_index_.value + static_cast<std::uint64_t>(at - entries_.begin()) + 1};
+    std::size_t low = 0, high = entries_.size();
+    while (low < high) {
+      const std::size_t middle = (low + high) / 2;
+      if (entries_[middle].term < term) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return {base_index_.value + low + 1};
   }
 
-  void append(Entry entry) { entries_.push_back(std::move(entry)); }
+  void append(Entry entry) { entries_.tail().push_back(std::move(entry)); }
 
   // Removes everything after `last_kept`.
-  void truncate(LogIndex last_kept) {
-    entries_.erase(entries_.begin() + static_cast<std::ptrdiff_t>(place(last_kept.next())),
-                   entries_.end());
-  }
+  void truncate(LogIndex last_kept) { entries_.truncate(place(last_kept.next())); }
   // Drops the entries up to `index`, which a snapshot replaces. REQUIRES an entry at `index`.
   void compact(LogIndex index) {
     base_term_ = term_at(index);
-    entries_.erase(entries_.begin(),
-                   entries_.begin() + static_cast<std::ptrdiff_t>(place(index.next())));
+    entries_.drop_front(place(index.next()));
     base_index_ = index;
   }
   // Discards all entries and continues after a snapshot that ends at `index`.
   void reset(LogIndex index, Term term) {
-    entries_.clear();
+    entries_.truncate(0);
     base_index_ = index;
     base_term_ = term;
   }
@@ -125,7 +127,7 @@ class Log {
  private:
   std::size_t place(LogIndex index) const { return index.value - base_index_.value - 1; }
 
-  std::vector<Entry> entries_;
+  PagedList<Entry> entries_;
   LogIndex base_index_;
   Term base_term_;
 };

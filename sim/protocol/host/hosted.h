@@ -1,12 +1,14 @@
 // Binds an algorithm to the type-free Process that the kernel runs.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "sim/base/corrupt.h"
+#include "sim/base/paged_list.h"
 #include "sim/protocol/host/contract.h"
 #include "sim/protocol/host/process.h"
 #include "sim/protocol/mutant.h"
@@ -25,7 +27,7 @@ class Hosted final : public Process {
 
   void start(StepContext& context) override {
     guarded(context, no_exception::on_start, [&]([[maybe_unused]] Step<P>& step) {
-      for (const typename P::Record& record : journal_) node_->on_recover(record);
+      for (std::size_t i = 0; i < journal_.size(); ++i) node_->on_recover(journal_[i]);
       if constexpr (HasOnStart<P>) node_->on_start(step);
     });
   }
@@ -93,32 +95,28 @@ class Hosted final : public Process {
   void write_failed([[maybe_unused]] std::uint64_t records,
                     [[maybe_unused]] StepContext& context) override {
     if constexpr (HasOnWriteError<P>) {
-      const auto first = place(journal_size() - records);
-      const std::vector<typename P::Record> lost(first, journal_.end());
-      journal_.erase(first, journal_.end());
+      const std::size_t kept = journal_.size() - records;
+      const std::vector<typename P::Record> lost = journal_.slice(kept, journal_.size());
+      journal_.truncate(kept);
       guarded(context, no_exception::on_write_error,
               [&](Step<P>& step) { node_->on_write_error(lost, step); });
     }
   }
 
   void crash(std::uint64_t durable) override {
-    if (durable <= dropped_) {
-      journal_.clear();
-      dropped_ = durable;
-    } else {
-      while (journal_size() > durable) journal_.pop_back();
-    }
+    dropped_ = std::min(dropped_, durable);
+    journal_.truncate(durable - dropped_);
     node_ = NodeOf<P>(config_);
   }
   std::uint64_t journal_size() const override { return dropped_ + journal_.size(); }
   void drop_before(std::uint64_t record) override {
-    journal_.erase(journal_.begin(), place(record));
+    journal_.drop_front(record - dropped_);
     dropped_ = record;
   }
   std::uint64_t first_record() const override { return dropped_; }
   std::uint64_t journal_bytes() const override {
     Fingerprint content;
-    for (const typename P::Record& record : journal_) fold(content, record);
+    for (std::size_t i = 0; i < journal_.size(); ++i) fold(content, journal_[i]);
     return content.words() * 8;
   }
   std::uint64_t bytes_held() const override {
@@ -126,10 +124,11 @@ class Hosted final : public Process {
     return 0;
   }
   bool mutate_record(std::uint64_t index, Stream& draws) override {
-    return corrupt_record(*place(index), draws);
+    return corrupt_record(journal_.edit(index - dropped_), draws);
   }
   void overwrite_record(std::uint64_t onto, std::uint64_t from) override {
-    *place(onto) = *place(from);
+    typename P::Record copy = journal_[from - dropped_];
+    journal_.edit(onto - dropped_) = std::move(copy);
   }
 
   FailureCause overload([[maybe_unused]] std::uint64_t queued) const override {
@@ -212,7 +211,7 @@ class Hosted final : public Process {
   // violation.
   template <class Handler>
   void guarded(StepContext& context, const StepRule& throws_nothing, Handler&& handler) {
-    Step<P> step(context, message_type_, journal_);
+    Step<P> step(context, message_type_, journal_.tail());
     try {
       handler(step);
     } catch (...) {
@@ -220,13 +219,9 @@ class Hosted final : public Process {
     }
   }
 
-  auto place(std::uint64_t record) {
-    return journal_.begin() + static_cast<std::ptrdiff_t>(record - dropped_);
-  }
-
   typename P::Config config_;
   NodeOf<P> node_;
-  std::vector<typename P::Record> journal_;  // from record number dropped_ on
+  PagedList<typename P::Record> journal_;  // from record number dropped_ on
   std::uint64_t dropped_ = 0;
   std::uint32_t message_type_ = 0;
 };
