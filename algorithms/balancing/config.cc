@@ -247,6 +247,11 @@ std::vector<TimeoutOption> BalancerConfig::timeouts(const Peers&) const {
   return all;
 }
 
+// With 50 tokens, a Poisson stream at 95 % of the rate loses fewer than one request in a thousand.
+void BalancerConfig::shrink_reserves() {
+  if (rate_limit) rate_limit->burst = std::min<std::uint64_t>(rate_limit->burst, 50);
+}
+
 std::string BalancerConfig::problem() const {
   if (probe_interval > Duration{} && probe_interval < min_probe_interval)
     return "probe_interval must be at least 1us, or 0s for no probes";

@@ -132,6 +132,7 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
   }
 
   Traits traits() const override;
+  void shrink_reserves() override;
   std::string problem() const override;
   std::string validate(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;

@@ -15,6 +15,9 @@ constexpr std::uint64_t single_client_requests = 200;
 // The cost of faults is measured with this many requests, or else with this many runs.
 constexpr std::uint64_t enough_light_requests = 5'000;
 constexpr std::uint64_t max_light_runs = 30;
+// At that load, at most one of this many requests fails without the faults.
+constexpr std::uint64_t control_requests = 1'000;
+constexpr int max_halvings = 8;
 
 // Returns by how many percent `after` exceeds `before`, to the nearest one.
 std::int64_t percent_more(std::uint64_t after, std::uint64_t before) {
@@ -105,10 +108,22 @@ class CurveMeasurer {
     return run_once(scenario, {.clients = 1}, seeds_[0], {single_client_requests});
   }
 
+  // Returns a load at which the variant fails next to no request without its faults.
+  OfferedLoad light_load(Scenario scenario, const LoadRun& single_client) const {
+    scenario.faults.clear();
+    OfferedLoad load{three_digits(single_client.metrics.requests.throughput.milli() / 2)};
+    for (int halvings = 0; halvings < max_halvings && single_client.keep_up(); ++halvings) {
+      const LoadRun run = run_once(scenario, load, seeds_[0], {control_requests});
+      if (run.failed * control_requests <= run.invoked) break;
+      load = {three_digits(load.milli / 2)};
+    }
+    return load;
+  }
+
   // A light load has few requests, so this takes as many seeds as it needs.
   std::uint64_t cost_of_faults(std::size_t line, const LoadRun& single_client) {
     if (variants_[line].faults.empty()) return 0;
-    const OfferedLoad light{three_digits(single_client.metrics.requests.throughput.milli() / 2)};
+    const OfferedLoad light = light_load(variants_[line], single_client);
     RequestCounts sum;
     std::vector<LoadRun> runs(min_runs_for_interval);
     for (std::uint64_t done = 0; done < max_light_runs && sum.invoked < enough_light_requests;

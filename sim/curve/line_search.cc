@@ -37,6 +37,8 @@ constexpr std::uint64_t overload_runs = 2;
 constexpr std::int64_t interval_steps = 3;
 // A guess is trusted up to this factor beyond a load that was measured.
 constexpr std::uint64_t max_guess_factor = 16;
+// At the lightest load, the gap between requests is this many times their latency.
+constexpr std::uint64_t max_idle_factor = 1000;
 
 std::uint64_t third_digit_of(std::uint64_t milli) {
   std::uint64_t unit = 1;
@@ -319,14 +321,22 @@ bool LineSearch::begin() {
   return true;
 }
 
-// Goes up or down while all loads give the same answer.
-bool LineSearch::look_further(const Around& known) {
-  if (known.last_true == nullptr) {
-    const std::uint64_t lower = measured_.begin()->first.milli / 4;
-    const std::uint64_t single = light_.single_client.metrics.requests.throughput.milli();
-    return lower * max_guess_factor >= single && want(on_ladder(lower), few_runs);
-  }
-  if (known.first_false != nullptr) return false;
+// A short queue may refuse 1 % of the requests at a load of 1 %. So while no load is good, this
+// goes down to the one at which requests hardly ever meet. It gives up sooner if even the requests
+// of a single client, which never meet, are not good.
+bool LineSearch::look_lower(const Boundary& boundary) {
+  const CurvePoint single =
+      point_of({}, {&light_.single_client, 1}, {options_->metrics, options_->objective});
+  const bool has_hope = is_likely(single.*boundary.claim) && scenario_->faults.empty();
+  if (!has_hope && &boundary == &objective_) return false;
+  const std::uint64_t lower = measured_.begin()->first.milli / 4;
+  return lower * (has_hope ? max_idle_factor : max_guess_factor) >= single.throughput &&
+         want(on_ladder(lower), few_runs);
+}
+
+// Goes up while the system keeps up with all loads.
+bool LineSearch::look_higher(const Around& known) {
+  if (known.last_true == nullptr || known.first_false != nullptr) return false;
   const CurvePoint& top = known.last_true->point;
   const std::uint64_t guess = guess_capacity(top), most = top.load.milli * max_guess_factor / 2;
   if (guess == 0 || guess > most) return want(on_ladder(most), one_run);
@@ -361,10 +371,15 @@ bool LineSearch::split_gap(const Boundary& boundary, const Around& known) {
          want(moved(high.load, -gap / 3), boundary.effort);
 }
 
+// A maximum rises with the length of the runs, so longer ones would only push its boundary down.
+bool LineSearch::recedes(const Boundary& boundary) const {
+  return &boundary == &objective_ && options_->objective->metric.statistic == RequestStatistic::max;
+}
+
 // A slow transient, such as that of an autoscaler, makes short runs fail. It shows when longer runs
 // succeed at a heavier load.
 bool LineSearch::repeat_refuted(Boundary& boundary, const Around& known) {
-  if (known.clearly_false == nullptr || fixed_requests_ > 0) return false;
+  if (known.clearly_false == nullptr || fixed_requests_ > 0 || recedes(boundary)) return false;
   const OfferedLoad load = known.clearly_false->point.load;
   for (auto heavier = measured_.upper_bound(load); heavier != measured_.end(); ++heavier) {
     const Measured& each = heavier->second;
@@ -386,7 +401,8 @@ bool LineSearch::single_runs_decide(const Around& known) const {
 
 bool LineSearch::narrow(Boundary& boundary) {
   const Around known = around(boundary);
-  if (&boundary == &capacity_ && !has_given_loads_ && look_further(known)) return true;
+  if (!has_given_loads_ && known.last_true == nullptr && look_lower(boundary)) return true;
+  if (!has_given_loads_ && &boundary == &capacity_ && look_higher(known)) return true;
   if (repeat_refuted(boundary, known)) return true;
   const bool has_gap = known.last_true != nullptr && known.first_false != nullptr;
   if (has_gap && split_gap(boundary, known)) return true;
@@ -404,7 +420,7 @@ bool LineSearch::narrow(Boundary& boundary) {
   if (want_clear_neighbours(boundary, known)) return true;
   if (!has_gap) boundary.is_imprecise = !is_clear(inner.point.*boundary.claim);
   if (!boundary.is_imprecise && !has_collapsed(known)) return false;
-  if (!inner.is_settled_overload && may_grow(inner, max_boundary_events)) {
+  if (!recedes(boundary) && !inner.is_settled_overload && may_grow(inner, max_boundary_events)) {
     boundary.effort = std::max(boundary.effort, inner.effort) + 1;
     return narrow(boundary);
   }
@@ -464,13 +480,13 @@ bool LineSearch::confirm_objective() {
 
 // Retries can keep a system overloaded at a load that it has carried for a long time (Bronson et
 // al., "Metastable failures in distributed systems", HotOS 2021). Such a collapse begins by chance,
-// so only the longest runs find it. Its sign is a run just beyond the boundary that has given up,
+// so only the longest runs find it. Its sign is a run just beyond the boundary that falls behind,
 // and in which the servers got a tenth more requests for each one of the clients.
 bool LineSearch::has_collapsed(const Around& known) const {
   if (known.last_true == nullptr || known.first_false == nullptr || has_given_loads_) return false;
   const std::uint64_t usual = amplification(known.last_true->runs.front());
   return std::ranges::any_of(known.first_false->runs, [&](const LoadRun& run) {
-    return run.has_given_up && amplification(run) > usual + usual / 10;
+    return !run.keep_up(light_.cost_of_faults) && amplification(run) > usual + usual / 10;
   });
 }
 

@@ -119,7 +119,8 @@ class LineSearch {
   // --- Boundaries. Each function returns whether it has ordered runs. ---
   Around around(const Boundary& boundary) const;
   bool begin();
-  bool look_further(const Around& known);
+  bool look_lower(const Boundary& boundary);
+  bool look_higher(const Around& known);
   bool split_gap(const Boundary& boundary, const Around& known);
   bool repeat_refuted(Boundary& boundary, const Around& known);
   bool narrow(Boundary& boundary);
@@ -129,6 +130,7 @@ class LineSearch {
 
   // --- How far the runs can be trusted ---
   bool single_runs_decide(const Around& known) const;
+  bool recedes(const Boundary& boundary) const;
   bool has_collapsed(const Around& known) const;
   void keep_objective_from_collapse();
 

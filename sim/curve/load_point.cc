@@ -327,6 +327,10 @@ Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t se
   s.check.stable_leader.reset();
   s.expect.reset();
   s.statistics.reset();
+  for (NodeGroup& group : s.groups) {
+    group.algorithm->options(group.config).shrink_reserves();
+    for (auto& variant : group.variants) group.algorithm->options(variant.config).shrink_reserves();
+  }
   Workload& workload = *s.workload;
   workload.load.reset();
   if (load.clients > 0) {

@@ -180,6 +180,9 @@ class AlgorithmConfig {
   virtual Support support(Operation operation) const;
   // The jobs that one node can do, in thousandths per second; 0 if unknown. For `workload.load`.
   virtual std::uint64_t capacity() const { return 0; }
+  // Shrinks the reserves with which a node begins, such as a full bucket of tokens. A curve asks
+  // for this, because its short runs would take such a reserve for capacity.
+  virtual void shrink_reserves() {}
 
   // Returns why the options contradict each other. Nested structs may have this function too.
   virtual std::string problem() const;

@@ -21,7 +21,16 @@ COSTS = {"receive": "20us", "send": "20us"}
 QUICK = "--no-plot --seeds 1..2 --requests 3000 "
 
 
+def one_server(**config):
+    web = {"algorithm": "endpoint", "config": {"service": {"exponential": "10ms"}} | config}
+    return {"nodes": {"web": web}, "workload": {}}
+
+
 class Curve(simulator.Case):
+    def line_of(self, scenario, options=""):
+        self.play(scenario, 0, verb="curve", options="--no-plot --no-bottleneck " + options)
+        return self.summary()["lines"][0]
+
     def curve(self, scenario, options="", *parts, code=0, **more):
         return self.play(scenario, code, *parts, verb="curve", options=QUICK + options, **more)
 
@@ -131,6 +140,34 @@ class Curve(simulator.Case):
         self.assertTrue(0.7 * heaviest < line["within_objective"] <= 0.9 * heaviest)
         self.curve(storm, "--no-bottleneck --set workload.attempts=1")
         self.assertNotIn("retry_storm", [each["code"] for each in self.summary()["notes"]])
+
+    def test_a_harmless_fault_hides_no_collapse_and_excuses_no_refusal(self):
+        harmless = {"duration": "300s",
+                    "faults": [{"at": "1s", "for": "1ms", "slow_node": {"nodes": 1, "factor": 2}}]}
+        retries = {"attempts": 3, "retry_after": "100ms", "timeout": "300ms"}
+        self.line_of(harmless | one_server() | {"workload": retries})
+        require_note(self.summary(), "retry_storm")
+        # M/M/1/3 refuses 1 % of the requests at a load of 23.5 %.
+        line = self.line_of(harmless | one_server(queue_limit=2))
+        self.assertAlmostEqual(line["capacity"], 23.3, delta=3)
+
+    def test_a_bound_on_the_maximum_keeps_its_runs_short_and_says_so(self):
+        line = self.line_of(one_server(), "--objective max=200ms")
+        require_note(self.summary(), "maximum_grows")
+        self.assertLess(max(point["invoked"] for point in self.points(line)
+                            if point["offered"] <= line["within_objective"]), 200_000)
+
+    def test_a_large_bucket_of_tokens_is_no_capacity(self):
+        line = self.line_of(ENDPOINTS, """--set 'rate_limit={"rate":"50/s","burst":6000}'""")
+        self.assertAlmostEqual(line["capacity"], 50, delta=2.5)
+
+    def test_the_search_goes_down_to_very_light_loads(self):
+        # M/M/1/2 refuses 1 % at a load of 10.6 %. In M/D/1, 1 % wait for more than half a service
+        # time at a load of 2 %.
+        self.assertAlmostEqual(self.line_of(one_server(queue_limit=1))["capacity"], 10.5, delta=1)
+        line = self.line_of(one_server(service="10ms") | {"network": {"latency": "1us"}},
+                            "--objective p99=15ms")
+        self.assertTrue(1.4 < line["within_objective"] < 2)
 
     def test_the_result_does_not_depend_on_the_number_of_jobs(self):
         summaries = []

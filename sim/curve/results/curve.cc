@@ -45,7 +45,8 @@ std::string why_not_sustained(const CurveLine& line) {
   const RequestCounts& counts = line.points.empty() ? line.lightest_failure : line.points.front();
   const std::string text = "no load was sustained";
   if (counts.ok == 0) return text + ": no request succeeded";
-  if (counts.failed * 100 <= counts.invoked) return text + ": the backlog grew";
+  if (counts.failed * 100 <= counts.invoked)
+    return text + (line.points.empty() ? ": no run completed its window" : ": the backlog grew");
   return formatted("{}: {} failed", text, share_text(counts.failed, counts.ok + counts.failed));
 }
 
@@ -65,7 +66,8 @@ std::string bottleneck_text(const CurveLine& line) {
 
 // "+60 % [45, 77]"
 std::string gain_text(const CapacityGain& gain) {
-  if (!gain.low) return formatted("+{} %", gain.percent);
+  // The search has found no load that is clearly too much.
+  if (!gain.low) return formatted(">= +{} %", gain.percent);
   return formatted("+{} % [{}, {}]", gain.percent, *gain.low,
                    gain.high ? std::to_string(*gain.high) : "...");
 }
@@ -386,7 +388,15 @@ std::vector<Note> precision_notes(const CurveLine& line, const CurveOptions& opt
   const auto& [of_capacity, of_objective, latencies] = line.imprecision;
   std::vector<std::string> vague, loads;
   if (of_capacity) vague.emplace_back("the capacity");
-  if (of_objective) vague.emplace_back("the load within the objective");
+  const bool bounds_max =
+      options.objective && options.objective->metric.statistic == RequestStatistic::max;
+  if (bounds_max && line.confirmed) {
+    notes.push_back(
+        Note("maximum_grows", formatted("the bound has held for {}, but a maximum grows with their "
+                                        "number; a percentile such as p999 does not",
+                                        counted(line.confirmed->point.invoked, "request"))));
+  }
+  if (of_objective && !bounds_max) vague.emplace_back("the load within the objective");
   for (const OfferedLoad load : latencies) loads.push_back(to_text(load));
   if (!loads.empty()) vague.push_back("the latencies at " + first_few(loads, 3));
   if (!vague.empty() && options.requests == 0) {
