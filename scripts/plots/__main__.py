@@ -1,6 +1,5 @@
 """The program behind `ballast plot`, whose help explains the arguments."""
 import argparse
-import csv
 import json
 import os
 import re
@@ -195,8 +194,7 @@ def main():
 if __name__ == "__main__":
     try:
         sys.exit(main())
-    except (ArithmeticError, AttributeError, LookupError, TypeError, ValueError,
-            csv.Error) as error:
+    except Exception as error:
         # Results are files that anybody may have edited, so any part of them may be missing.
         progress()
         print(f"ballast: these results cannot be drawn ({type(error).__name__}: {error}); if they "

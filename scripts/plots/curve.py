@@ -111,6 +111,8 @@ def legend(fig, axes, lines):
     columns = max(1, min(len(entries), fitting))
     fig.legend(entries.values(), entries.keys(), loc="lower center", ncol=columns)
     bottom = (0.1 + 0.21 * -(-len(entries) // columns)) / fig.get_figheight()
+    if bottom > 0.7:
+        raise NoData("curve: the legend leaves no room for the lines; choose a larger --size")
     fig.get_layout_engine().set(rect=(0, bottom, 1, 1 - bottom))
 
 

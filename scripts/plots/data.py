@@ -429,7 +429,8 @@ def name_by_folders(all_results):
 
 def as_baselines(all_results):
     """Returns their series, each with a label that names its folder."""
-    return [replace(each, label=results.name + f": {each.label}" * (len(results.series) > 1))
+    return [replace(each, label=results.name + f": {each.label}" * (len(results.series) > 1)
+                    + (f" ({100 * each.failed:.3g} % failed)" if each.failed else ""))
             for results in all_results for each in results.series]
 
 

@@ -169,6 +169,11 @@ def legend(ax, count, **options):
         ax.legend(**options)
 
 
+def is_prose(text):
+    """Whether a word such as "count" or "latency" has its English meaning here, and is no key."""
+    return "; " in text or text.endswith(".") or re.fullmatch(r"\S+ latency", text) is not None
+
+
 def rename(fig):
     """Replaces the names that the user has chosen, wherever they stand as whole words."""
     if not wishes.names:
@@ -193,7 +198,9 @@ def rename(fig):
                 axis.set_major_formatter(matplotlib.ticker.FixedFormatter(
                     [pattern.sub(new_name, text) for text in texts]))
     for text in fig.findobj(matplotlib.text.Text):
-        text.set_text(pattern.sub(new_name, text.get_text()))
+        words = " ".join(text.get_text().split())
+        if words in wishes.names or not is_prose(words):
+            text.set_text(pattern.sub(new_name, text.get_text()))
 
 
 def is_ours(path):
