@@ -31,14 +31,16 @@ class CrossValidator {
     check_calls();
     check_options(
         [](AlgorithmConfig& config, const Peers& peers) { return config.validate(peers); });
-    if (good_) {
+    if (good_ && !places_.has_wrong_workload) {
       check_needs_of_algorithms();
       check_options(
           [](AlgorithmConfig& config, const Peers& peers) { return config.connect(peers); });
     }
     check_detector();
-    good_ = programs().fit_to_dialect(scenario_, places_.check, r_) && good_;
-    check_workload();
+    if (!places_.has_wrong_workload) {
+      good_ = programs().fit_to_dialect(scenario_, places_.check, r_) && good_;
+      check_workload();
+    }
     check_network();
     check_events_of_checks();
     for (std::size_t i = 0; i < scenario_.faults.size(); ++i) {
@@ -397,6 +399,11 @@ class CrossValidator {
     }
   }
 
+  bool may_name_client(const Selector::Part& part) const {
+    return part.node ? part.node.value > scenario_.server_count()
+                     : part.group == "client" || is_node_word(part.group);
+  }
+
   // Turns "c1" into a node number and validates every name. Only faults may use roles.
   bool resolve_names(Selector& selector, bool roles_allowed) {
     bool good = true;
@@ -411,6 +418,10 @@ class CrossValidator {
         part.group = name_of(Role::balancer);
       }
       resolve_label(part);
+      if (places_.has_wrong_workload && may_name_client(part)) {
+        good = false;
+        continue;
+      }
       if (!part.node && is_node_word(part.group)) {
         const auto number = static_cast<std::uint32_t>(
             std::min<unsigned long>(std::stoul("0" + part.group.substr(1, 8)), 99'999'999));

@@ -24,6 +24,8 @@ struct Places {
   Position workload;
   Position network;
   Position check;
+  // The file has a workload that could not be read, so nothing is known of the clients.
+  bool has_wrong_workload = false;
 };
 
 // Reports every inconsistency, and fills in the dependent defaults: members, target, operations,

@@ -479,12 +479,14 @@ void default_to_product_clients(const Value& file, Scenario& s) {
   }
 }
 
-Places places_in(const Value& scenario) {
+Places places_in(const Value& scenario, const Scenario& read) {
   const auto position = [&](std::string_view key) {
     const Value* member = scenario.find(key);
     return member == nullptr ? scenario.at : member->key_at;
   };
-  return {position("workload"), position("network"), position("check")};
+  const Value* workload = scenario.find("workload");
+  return {position("workload"), position("network"), position("check"),
+          workload != nullptr && !workload->is(Value::Kind::null) && !read.workload};
 }
 
 }  // namespace
@@ -545,7 +547,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
   const bool readable = object.finish();
   // Cross-validation needs the node groups.
   if (!nodes_known) return std::nullopt;
-  const Places places = places_in(value);
+  const Places places = places_in(value, s);
   if (!cross_validate(s, places, r) || !readable) return std::nullopt;
   default_to_product_clients(value, s);
   if (const std::string problem = apply_load(s); !problem.empty()) {
