@@ -252,7 +252,6 @@ BY_HAND = {
     "workload.inference.trace.*_length": near(50),
     "workload.arrivals.curve.points *.updates":
         lambda d, option, _: in_order(d.by_type(option, None)),
-    "workload.arrivals.mmpp.states": lambda d, option, _: d.by_type(option, None) * 2,
     "workload.arrivals.replay.requests": recorded_requests,
     "workload.arrivals.replay.requests.key": choice(0, 0, 0, 1),
     "workload.script.client workload.script.server": choice(1, 1, 2),

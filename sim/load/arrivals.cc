@@ -15,14 +15,6 @@ std::string Bursts::problem() const {
   return {};
 }
 
-std::string Mmpp::problem() const {
-  if (states.size() < 2) return "there are fewer than two states; poisson has one";
-  if (std::all_of(states.begin(), states.end(), [](const auto& s) { return s.rate.is_zero(); })) {
-    return "every state has a rate of 0: nothing would ever come";
-  }
-  return {};
-}
-
 std::string RateCurve::problem() const {
   if (points.empty()) return "there are no points";
   for (std::size_t i = 1; i < points.size(); ++i) {
@@ -37,10 +29,6 @@ std::string RateCurve::problem() const {
     return "a curve that repeats lasts a millisecond or more, not " + to_text(points.back().at);
   }
   return {};
-}
-
-std::string Diurnal::problem() const {
-  return mean.is_zero() ? "mean is 0: nothing would ever come" : "";
 }
 
 std::string Replay::problem() const {

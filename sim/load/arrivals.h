@@ -20,7 +20,7 @@ namespace ballast {
 inline constexpr Duration min_holding_time = 1_us;
 inline constexpr Duration min_rate_period = 1_ms;
 
-// Bursts and Mmpp are Poisson processes between rate changes. The changes depend only on the seed,
+// Bursts are a Poisson process between rate changes. The changes depend only on the seed,
 // and happen at the same times for all clients.
 struct Bursts {
   Rate rate{100, 1_s};
@@ -35,30 +35,6 @@ struct Bursts {
              field("base_rate", &Bursts::base_rate, "The total arrival rate between bursts."),
              field("on", &Bursts::on, "The length of a burst; at least a microsecond."),
              field("off", &Bursts::off, "The time between bursts; at least a microsecond.")};
-  std::string problem() const;
-};
-
-struct MmppState {
-  Rate rate;
-  Duration holding_time = 1_s;
-  static constexpr std::string_view name = "state";
-  static constexpr std::string_view doc = "A state of a Markov-modulated Poisson process.";
-  static constexpr auto fields = Fields{
-      field("rate", &MmppState::rate, "The total arrival rate in this state.").needed(),
-      field("holding_time", &MmppState::holding_time, "The mean of the exponential holding time.")
-          .at_least(min_holding_time.ns)
-          .needed()};
-};
-
-struct Mmpp {
-  std::vector<MmppState> states;
-  static constexpr std::string_view name = "mmpp";
-  static constexpr std::string_view doc =
-      "A Markov-modulated Poisson process with one rate per state. It starts in the first state "
-      "and moves to a uniformly chosen other state after each holding time (Fischer and "
-      "Meier-Hellstern, 1993).";
-  static constexpr auto fields =
-      Fields{field("states", &Mmpp::states, "The states; at least two.").needed()};
   std::string problem() const;
 };
 
@@ -82,25 +58,6 @@ struct RateCurve {
   static constexpr auto fields = Fields{
       field("points", &RateCurve::points, "The points, in time order.").needed(),
       field("repeat", &RateCurve::repeat, "Whether the curve starts again after its last point.")};
-  std::string problem() const;
-};
-
-struct Diurnal {
-  Rate mean{100, 1_s};
-  Ratio amplitude{1, 2};
-  Duration period = 24 * 3600_s;
-  Duration peak = 12 * 3600_s;
-  static constexpr std::string_view name = "diurnal";
-  static constexpr std::string_view doc =
-      "A Poisson process with a daily cycle: mean * (1 + amplitude * cos(2 pi (t - peak) / "
-      "period)), "
-      "interpolated linearly between 96 points per period.";
-  static constexpr auto fields =
-      Fields{field("mean", &Diurnal::mean, "The mean arrival rate of all clients together."),
-             field("amplitude", &Diurnal::amplitude, "The amplitude, as a share of the mean."),
-             field("period", &Diurnal::period, "The length of a day.").at_least(min_rate_period.ns),
-             field("peak", &Diurnal::peak,
-                   "The time of the highest rate, from the start of the workload.")};
   std::string problem() const;
 };
 

@@ -30,18 +30,17 @@ struct Segment {
   Duration time_to_reach(Duration from, Wide arrivals) const;
 };
 
-// The segments of a RateCurve or a Diurnal are known in advance.
+// The segments of a RateCurve are known in advance.
 struct Curve {
   std::vector<Segment> segments;
   bool repeat = false;
 };
 
-// Bursts and Mmpp move between states. Each visit to a state is a segment with a constant rate and
+// Bursts alternate between two states. Each visit to a state is a segment with a constant rate and
 // a random length. Both vectors have an entry for each state.
 struct RandomRateStates {
   std::vector<std::uint64_t> rates;
   std::vector<Distribution> holding_times;
-  std::size_t state = 0;
 };
 
 }  // namespace pacing
@@ -54,9 +53,7 @@ class Pacer {
  public:
   // The clients share the rate equally.
   Pacer(const Bursts& process, std::uint32_t clients);
-  Pacer(const Mmpp& process, std::uint32_t clients);
   Pacer(const RateCurve& process, std::uint32_t clients);
-  Pacer(const Diurnal& process, std::uint32_t clients);
 
   // Uses this seed for all segments that have not begun yet. Call it before the first next().
   void reseed(std::uint64_t seed);
@@ -71,9 +68,7 @@ class Pacer {
   bool advance_segment();  // Returns false if there is no further segment.
 
   std::variant<pacing::Curve, pacing::RandomRateStates> rate_schedule_;
-  // These two seed the random draws of how long a rate lasts, and of which rate comes next.
   std::uint64_t holding_time_seed_ = 0;
-  std::uint64_t next_rate_seed_ = 0;
   std::uint64_t segment_number_ = 0;
   Duration segment_start_;
   pacing::Segment segment_;

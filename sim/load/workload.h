@@ -64,7 +64,7 @@ struct Closed {
           .at_most(10'000)};
 };
 
-using Arrivals = std::variant<Poisson, Periodic, Closed, Bursts, Mmpp, RateCurve, Diurnal, Replay>;
+using Arrivals = std::variant<Poisson, Periodic, Closed, Bursts, RateCurve, Replay>;
 
 // How often each operation is chosen, in proportion to the others.
 struct OperationMix {

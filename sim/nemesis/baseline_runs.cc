@@ -252,8 +252,7 @@ bool may_be_shortened(const Scenario& scenario) {
     return false;
   if (scenario.check.while_faults_stand()) return false;
   const Arrivals& arrivals = scenario.workload->arrivals;
-  return !std::holds_alternative<RateCurve>(arrivals) &&
-         !std::holds_alternative<Diurnal>(arrivals) && !std::holds_alternative<Replay>(arrivals);
+  return !std::holds_alternative<RateCurve>(arrivals) && !std::holds_alternative<Replay>(arrivals);
 }
 
 }  // namespace ballast

@@ -61,7 +61,7 @@ class BaselineRuns {
 };
 
 // Whether a sweep may cut the scenario's duration. That takes a workload without a timetable (a
-// script, a stop time, a rate curve, or diurnal or replayed arrivals), whose later part would be
+// script, a stop time, a rate curve, or replayed arrivals), whose later part would be
 // lost. The scenario must also not ask for statistics, quorum_liveness or stable_leader.
 bool may_be_shortened(const Scenario& scenario);
 

@@ -23,7 +23,6 @@ Wide mean_rate(const Arrivals& arrivals) {
   };
   if (const auto* poisson = std::get_if<Poisson>(&arrivals)) return milli(poisson->rate);
   if (const auto* periodic = std::get_if<Periodic>(&arrivals)) return milli(periodic->rate);
-  if (const auto* diurnal = std::get_if<Diurnal>(&arrivals)) return milli(diurnal->mean);
   if (const auto* bursts = std::get_if<Bursts>(&arrivals)) {
     const auto on = static_cast<std::uint64_t>(mean_of(bursts->on).ns);
     const auto off = static_cast<std::uint64_t>(mean_of(bursts->off).ns);
@@ -112,15 +111,13 @@ std::string apply_load(Scenario& scenario) {
     set(poisson->rate, wanted);
   } else if (auto* periodic = std::get_if<Periodic>(&workload.arrivals)) {
     set(periodic->rate, wanted);
-  } else if (auto* diurnal = std::get_if<Diurnal>(&workload.arrivals)) {
-    set(diurnal->mean, wanted);
   } else if (auto* bursts = std::get_if<Bursts>(&workload.arrivals); bursts && mean > 0) {
     for (Rate* rate : {&bursts->rate, &bursts->base_rate}) {
       const Wide milli = milli_ns * rate->count / static_cast<std::uint64_t>(rate->per.ns);
       set(*rate, wanted / mean * milli + wanted % mean * milli / mean);
     }
   } else {
-    return "workload.load sets the rate of poisson, periodic, diurnal and bursts; these arrivals "
+    return "workload.load sets the rate of poisson, periodic and bursts; these arrivals "
            "have no mean rate to set";
   }
   workload.load.reset();

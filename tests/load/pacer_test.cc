@@ -125,17 +125,6 @@ TEST_CASE("a curve that repeats begins again") {
   CHECK(times.size() < 5400);
 }
 
-TEST_CASE("a diurnal rate has the configured mean and peak time") {
-  const Diurnal process{{1000, 1_s}, {1, 2}, 24_s, 18_s};
-  const auto times = arrivals(Pacer(process, 1), 48_s);
-  const double turn = 2 * std::acos(-1.0) / 24;
-  const auto integral = [&](double t) {
-    return 1000 * t + 500 / turn * (std::sin(turn * (t - 18)) - std::sin(turn * -18));
-  };
-  CHECK(distance(times, integral) < 1.63);
-  CHECK(within(times, 17_s, 19_s) > within(times, 5_s, 7_s) * 2);
-}
-
 TEST_CASE("nothing comes between bursts if rest is 0, and all clients see the same bursts") {
   const Bursts process{
       {2000, 1_s}, {}, Distribution::constant(100_ms), Distribution::constant(300_ms)};
@@ -158,9 +147,10 @@ TEST_CASE("nothing comes between bursts if rest is 0, and all clients see the sa
   }
 }
 
-TEST_CASE("the states of an MMPP have their shares of time, and their rates") {
+TEST_CASE("the two states of bursts have their shares of time, and their rates") {
   // Two states: the share of the first is 1 / (1 + 3) of the time.
-  const Mmpp process{{{{4000, 1_s}, 10_ms}, {{0, 1_s}, 30_ms}}};
+  const Bursts process{
+      {4000, 1_s}, {0, 1_s}, Distribution::exponential(10_ms), Distribution::exponential(30_ms)};
   const auto times = arrivals(Pacer(process, 1), 400_s);
   const auto mean = static_cast<double>(times.size()) / 400;
   CHECK(mean == doctest::Approx(1000).epsilon(0.03));
@@ -175,12 +165,6 @@ TEST_CASE("the states of an MMPP have their shares of time, and their rates") {
   }
   CHECK(squares / 400 / mean > 30);
   CHECK(squares / 400 / mean < 62);
-}
-
-TEST_CASE("every state of an MMPP is visited, and none twice in a row") {
-  const Mmpp process{{{{1000, 1_s}, 20_ms}, {{0, 1_s}, 20_ms}, {{9000, 1_s}, 20_ms}}};
-  const auto times = arrivals(Pacer(process, 1), 100_s);
-  CHECK(static_cast<double>(times.size()) / 100 == doctest::Approx(10'000.0 / 3).epsilon(0.05));
 }
 
 TEST_CASE("twice the pace is twice the arrivals, in the same bursts") {
@@ -211,7 +195,6 @@ TEST_CASE("invalid arrival processes are reported") {
     table.add(to_json(arrivals), arrivals.problem());
   };
   check_refused(Bursts{{0, 1_s}, {0, 1_s}, {}, {}});
-  check_refused(Mmpp{{{{1, 1_s}, 1_s}}});
   check_refused(curve({{2_s, {1, 1_s}}, {1_s, {1, 1_s}}}));
   check_refused(curve({{0_s, {0, 1_s}}}));
   check_refused(Replay{{{2_s, {}, {}}, {1_s, {}, {}}}});

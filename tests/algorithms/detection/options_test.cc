@@ -1,4 +1,4 @@
-// Options of detectors, fault profiles, networks and arrivals, read from JSON. Each test gives one
+// Options of detectors, fault profiles and networks, read from JSON. Each test gives one
 // option several values.
 #include <doctest/doctest.h>
 
@@ -8,7 +8,6 @@
 
 #include "algorithms/common/detector.h"
 #include "algorithms/detection/swim/swim.h"
-#include "sim/load/pacer.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/run/run.h"
 #include "tests/support/bench.h"
@@ -116,44 +115,6 @@ TEST_CASE("a link changes the opposite direction only with `both_ways`") {
   };
   CHECK(there_and_back(R"("both_ways": true)") == std::vector{9, 9});
   CHECK(there_and_back(R"("both_ways": false)") == std::vector{9, 1});
-}
-
-// --- Arrivals ------------------------------------------------------------------------------------
-
-// The arrivals per second of a single client, from `from` to `to`.
-double mean_rate(Pacer pacer, Duration from, Duration to) {
-  pacer.reseed(1);
-  Stream words(1, Purpose::arrival, 0);
-  double count = 0;
-  for (Duration now = from;; ++count) {
-    now = pacer.next(now, words.next(), {1, 1}).value_or(to);
-    if (now >= to) return count / static_cast<double>((to - from) / 1_s);
-  }
-}
-
-doctest::Approx roughly(double rate) { return doctest::Approx(rate).epsilon(0.05); }
-
-TEST_CASE("an MMPP divides its time among its states by their `holding_time`") {
-  const auto rate = [](const std::string& option) {
-    const auto process = options_of<Mmpp>(R"("states": [{"rate": "0/s", "holding_time": "10ms"},
-                                                    {"rate": "400/s", )" +
-                                          option + "}]");
-    return mean_rate(Pacer(process, 1), 0_s, 100_s);
-  };
-  CHECK(rate(R"("holding_time": "10ms")") == roughly(200));
-  CHECK(rate(R"("holding_time": "30ms")") == roughly(300));
-}
-
-TEST_CASE("a diurnal rate rises and falls by `amplitude` times its mean") {
-  const auto rate_around = [](Duration time, const std::string& option) {
-    const auto process =
-        options_of<Diurnal>(R"("mean": "1000/s", "period": "1000s", "peak": "100s", )" + option);
-    return mean_rate(Pacer(process, 1), time - 10_s, time + 10_s);
-  };
-  CHECK(rate_around(100_s, R"("amplitude": 0.2)") == roughly(1'200));
-  CHECK(rate_around(600_s, R"("amplitude": 0.2)") == roughly(800));
-  CHECK(rate_around(100_s, R"("amplitude": 0.7)") == roughly(1'700));
-  CHECK(rate_around(600_s, R"("amplitude": 0.7)") == roughly(300));
 }
 
 }  // namespace
