@@ -10,7 +10,7 @@ from tails import chosen
 NETWORK = {"partition", "isolate", "cut", "bridge", "flap", "latency", "loss", "duplicate",
            "replay", "reorder", "corrupt", "clog", "swizzle", "bandwidth", "split", "ring",
            "chain", "star", "constrained_election", "old_leader_bridge", "two_leaf",
-           "client_only", "drop_inbound", "drop_outbound", "links_only", "link_down",
+           "drop_inbound", "drop_outbound", "links_only", "link_down",
            "reset_connection"}
 LOAD = {"rate", "double_submit"}
 SHADES = {"network": "#8C8C8C", "load": "#56B4E9", "node": "#E69F00"}

@@ -35,7 +35,7 @@ using AnyFault =
     FaultKinds<Partition, Isolate, Cut, Bridge, Flap, Crash, Restart, Pause, SlowDisk, ClockJump,
                ClockDrift,
                // partitions by their shape
-               LinksOnly, Split, ClientOnly, DropInbound, DropOutbound, MajoritiesRing, Chain, Star,
+               LinksOnly, Split, DropInbound, DropOutbound, MajoritiesRing, Chain, Star,
                ConstrainedElection, OldLeaderBridge, TwoLeaf,
                // conditions of links
                LinkDelay, LinkLoss, LinkDuplicate, LinkReplay, LinkReorder, LinkCorrupt, LinkClog,

@@ -57,16 +57,6 @@ struct Split {
             "Whether each client joins a random part too; otherwise clients reach all parts.")};
 };
 
-struct ClientOnly {
-  Selector nodes = Selector::all();
-  static constexpr std::string_view name = "client_only";
-  static constexpr FaultProperties properties{.is_partition_shape = true};
-  static constexpr std::string_view doc =
-      "Cuts clients off from the nodes, which still reach each other.";
-  static constexpr auto fields =
-      Fields{field("nodes", &ClientOnly::nodes, "The nodes that clients cannot reach.")};
-};
-
 struct DropInbound {
   Selector nodes;
   static constexpr std::string_view name = "drop_inbound";

@@ -134,16 +134,6 @@ std::optional<FaultAction> explicit_fault(const Split& split, const SelectorCont
   return partition;
 }
 
-std::optional<FaultAction> explicit_fault(const ClientOnly& shape, const SelectorContext& context,
-                                          Stream&) {
-  for (const Group& group : context.groups) {
-    if (group.name == "client" && !group.nodes.empty()) {
-      return Partition{{shape.nodes, Selector::of(group.nodes)}};
-    }
-  }
-  return std::nullopt;
-}
-
 // --- Rings, chains and stars ---------------------------------------------------------------------
 
 // A set of nodes takes memory for each run of consecutive numbers. In a ring of wholly random

@@ -18,13 +18,6 @@ std::vector<Edge> edges_of(const TopologySpec& spec, std::uint32_t n, std::uint6
     for (std::uint32_t k = 1; k <= n; ++k) {
       if (k != star->center.value) link(star->center.value, k);
     }
-  } else if (const auto* tree = std::get_if<TreeGraph>(&spec)) {
-    for (std::uint32_t k = 2; k <= n; ++k) link((k - 2) / tree->arity + 1, k);
-  } else if (const auto* grid = std::get_if<GridGraph>(&spec)) {
-    for (std::uint32_t k = 1; k <= n; ++k) {
-      if (k % grid->columns != 0 && k + 1 <= n) link(k, k + 1);
-      if (k + grid->columns <= n) link(k, k + grid->columns);
-    }
   } else if (const auto* random = std::get_if<RandomGraph>(&spec)) {
     for (std::uint32_t a = 1; a <= n; ++a) {
       for (std::uint32_t b = a + 1; b <= n; ++b) {

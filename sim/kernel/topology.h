@@ -34,25 +34,6 @@ struct StarGraph {
       field("center", &StarGraph::center, "The number of the node in the middle.").at_least(1)};
 };
 
-struct TreeGraph {
-  std::uint32_t arity = 2;
-  static constexpr std::string_view name = "tree";
-  static constexpr std::string_view doc =
-      "Node k > 1 is linked to its parent, node (k - 2) / arity + 1, rounded down.";
-  static constexpr auto fields =
-      Fields{field("arity", &TreeGraph::arity, "Children of each node.").at_least(1).at_most(1000)};
-};
-
-struct GridGraph {
-  std::uint32_t columns = 3;
-  static constexpr std::string_view name = "grid";
-  static constexpr std::string_view doc =
-      "Nodes are arranged in rows, by number; each is linked to its neighbours left, right, above, "
-      "below.";
-  static constexpr auto fields =
-      Fields{field("columns", &GridGraph::columns, "Nodes in a row.").at_least(1).at_most(100'000)};
-};
-
 struct RandomGraph {
   Ratio probability{1, 2};
   static constexpr std::string_view name = "random";
@@ -109,8 +90,8 @@ struct RouterGraph {
   std::vector<std::string> routers() const;
 };
 
-using TopologySpec = std::variant<FullMesh, RingGraph, StarGraph, TreeGraph, GridGraph, RandomGraph,
-                                  EdgeList, RouterGraph>;
+using TopologySpec =
+    std::variant<FullMesh, RingGraph, StarGraph, RandomGraph, EdgeList, RouterGraph>;
 
 // Applies a topology other than a RouterGraph to the nodes 1 to `nodes`, which must exist. Any
 // further nodes stay linked to all nodes.

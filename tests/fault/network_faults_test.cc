@@ -138,7 +138,7 @@ TEST_CASE("correct Raft and Paxos are safe under each network fault" * needs({"p
   all.push_back({"duplicate", R"("duplicate": "60%")", "duplicate"});
   all.push_back(
       {"replay", R"("replay": {"rate": "40%", "delay": {"uniform": ["0s", "1s"]}})", "replay"});
-  all.push_back({"client_only", R"("client_only": "all")"});
+  all.push_back({"partition", R"("partition": ["all", "client"])"});
   for (const Case& c : all) {
     CAPTURE(c.name);
     const std::string during = R"({"at": "500ms", )" + c.fault + R"(, "for": "1s"})";
@@ -189,7 +189,8 @@ TEST_CASE("clients that are cut off are not answered until they reach the server
     return outcome.metrics.requests.answered.max();
   };
   CHECK(answered("") < Duration{500'000'000});
-  CHECK(answered(R"({"at": "1s", "client_only": "all", "for": "1500ms"})") > Duration{800'000'000});
+  CHECK(answered(R"({"at": "1s", "partition": ["all", "client"], "for": "1500ms"})") >
+        Duration{800'000'000});
 }
 
 TEST_CASE("a network fault of zero intensity leaves the fingerprint unchanged") {

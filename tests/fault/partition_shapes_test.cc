@@ -83,14 +83,6 @@ TEST_CASE("deaf nodes can only send and mute nodes can only receive, also with c
   CHECK(fixture.cuts().empty());
 }
 
-TEST_CASE("clients are cut off from the servers, who still reach each other") {
-  FaultFixture fixture({fault(1_s, ClientOnly{}, 1_s), fault(3_s, ClientOnly{only({n2})}, 1_s)});
-  fixture.run_until(1_s);
-  CHECK(fixture.cuts() == "1-6 2-6 3-6 4-6 5-6");
-  fixture.run_until(3_s);
-  CHECK(fixture.cuts() == "2-6");
-}
-
 TEST_CASE("in a majorities-ring each node sees a bare majority, and no two the same") {
   for (std::uint32_t nodes = 3; nodes <= 100; nodes += nodes < 13 ? 1 : 17) {
     for (std::uint64_t seed = 1; seed <= 5; ++seed) {
@@ -267,7 +259,7 @@ TEST_CASE("a resolved shape is recorded, and its replay needs neither draws nor 
   for (const FaultAction& action :
        {FaultAction(MajoritiesRing{}), FaultAction(Chain{}), FaultAction(Star{}),
         FaultAction(ConstrainedElection{}), FaultAction(OldLeaderBridge{}), FaultAction(TwoLeaf{}),
-        FaultAction(split(Sizes::uniform)), FaultAction(ClientOnly{})}) {
+        FaultAction(split(Sizes::uniform))}) {
     FaultFixture fixture({fault(1_s, action, 1_s)}, 3);
     fixture.elect(n5, 2);
     fixture.run_until(1_s);

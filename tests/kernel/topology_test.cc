@@ -89,33 +89,6 @@ TEST_CASE("in a star all pass through the center") {
   }
 }
 
-TEST_CASE("in a tree each node is linked to its parent") {
-  const auto table = all_hops(TreeGraph{2}, 7);
-  CHECK(table[1][2] == 1);
-  CHECK(table[1][3] == 1);
-  CHECK(table[2][4] == 1);
-  CHECK(table[2][5] == 1);
-  CHECK(table[3][7] == 1);
-  CHECK(table[4][5] == 2);
-  CHECK(table[4][7] == 4);
-  CHECK(all_hops(TreeGraph{3}, 5)[1][4] == 1);
-  CHECK(all_hops(TreeGraph{1}, 5)[1][5] == 4);  // a line
-}
-
-TEST_CASE("in a grid messages walk along rows and columns, also where the last row is short") {
-  const int columns = 3;
-  const int n = 8;
-  const auto table = all_hops(GridGraph{columns}, n);
-  for (int a = 1; a <= n; ++a) {
-    for (int b = 1; b <= n; ++b) {
-      const int rows_apart = distance((a - 1) / columns, (b - 1) / columns);
-      const int columns_apart = distance((a - 1) % columns, (b - 1) % columns);
-      CHECK(table[static_cast<std::size_t>(a)][static_cast<std::size_t>(b)] ==
-            rows_apart + columns_apart);
-    }
-  }
-}
-
 TEST_CASE("a random graph has the expected number of links, and depends on the seed") {
   const std::uint32_t n = 60;
   const auto links = [&](std::uint64_t of, Ratio probability) {
@@ -248,9 +221,15 @@ namespace {
 constexpr NodeId n1{1}, n2{2}, n3{3}, n4{4};
 using Pairs = std::vector<std::pair<NodeId, NodeId>>;
 
+EdgeList line_of_four() {
+  EdgeList line;
+  for (std::uint32_t node = 1; node < 4; ++node) line.edges.push_back({{node}, {node + 1}, {}});
+  return line;
+}
+
 // n1 - n2 - n3 - n4, with a condition on the link in the middle.
 Network line_with(LinkCondition condition) {
-  Network network = laid_out(TreeGraph{1}, 4);
+  Network network = laid_out(line_of_four(), 4);
   network.impose({n2, n3}, {}, std::move(condition));
   return network;
 }
@@ -290,7 +269,7 @@ TEST_CASE("all traffic over a link shares its bandwidth") {
 }
 
 TEST_CASE("routed messages wait, in order, until no hop is clogged") {
-  Network network = laid_out(TreeGraph{1}, 4);
+  Network network = laid_out(line_of_four(), 4);
   const LinkFaultId last = network.impose({n3, n4}, {}, condition::Clog{});
   CHECK(network.is_clogged(n1, n4));
   CHECK(!network.is_clogged(n1, n3));
@@ -333,7 +312,7 @@ Pairs routed_over(const Network& network, NodeId here, NodeId next) {
 }
 
 TEST_CASE("a link knows the pairs that are routed over it") {
-  const Network line = laid_out(TreeGraph{1}, 4, 1);
+  const Network line = laid_out(line_of_four(), 4, 1);
   CHECK(routed_over(line, n2, n3) == Pairs{{n1, n3}, {n1, n4}, {n2, n4}});
   CHECK(routed_over(line, n2, n1) == Pairs{{n3, n1}, {n4, n1}});
   CHECK(routed_over(line, n1, n3).empty());

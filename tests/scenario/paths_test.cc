@@ -16,7 +16,7 @@ TEST_CASE("the slowest path is that of the slowest pair, under random latencies"
     const auto number = [&](std::uint64_t which, std::uint64_t least, std::uint64_t count) {
       return std::to_string(least + draw(mix(seed), which) % count);
     };
-    constexpr const char* topologies[] = {"full", "star", "tree", "ring"};
+    constexpr const char* topologies[] = {"full", "star", R"({"random": "90%"})", "ring"};
     const std::string topology = topologies[seed % 4];
     const Scenario scenario = scenario_of(
         R"({"nodes": {"server": {"algorithm": "raft", "count": 12}}, "network": {

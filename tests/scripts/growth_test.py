@@ -131,8 +131,9 @@ class Growth(simulator.Case):
 
     def test_a_late_violation_names_a_write_that_the_run_has_forgotten(self):
         # For 70 s no client reaches n2, which has heard nothing since the tenth second.
-        faults = [{"at": "0s", "client_only": 2, "for": "70s"},
-                  {"at": "10s", "partition": [[1], [2]]}, {"at": "70s", "client_only": 1}]
+        faults = [{"at": "0s", "partition": [2, "client"], "for": "70s"},
+                  {"at": "10s", "partition": [[1], [2]]},
+                  {"at": "70s", "partition": [1, "client"]}]
         store = {"count": 2, "algorithm": "quorum_store", "config": {"n": 2, "r": 1, "w": 1}}
         load = {**HEAVY_LOAD, "keys": 50, "operations": {"read": 1, "write": 1},
                 "retry_after": "10ms"}

@@ -94,19 +94,6 @@ int milliseconds_between(World& world, NodeId from, NodeId to) {
   return static_cast<int>((delivery.at[0] - Time{}) / 1_ms);
 }
 
-TEST_CASE("each node of a tree has `arity` children") {
-  const auto depths = [](const std::string& option) {
-    World world = world_with(R"("topology": {"tree": {)" + option + "}}");
-    std::vector<int> all;
-    for (std::uint32_t node = 2; node <= 8; ++node) {
-      all.push_back(milliseconds_between(world, n1, {node}));
-    }
-    return all;
-  };
-  CHECK(depths(R"("arity": 2)") == std::vector{1, 1, 2, 2, 2, 2, 3});
-  CHECK(depths(R"("arity": 3)") == std::vector{1, 1, 1, 2, 2, 2, 2});
-}
-
 TEST_CASE("a link changes the opposite direction only with `both_ways`") {
   const auto there_and_back = [](const std::string& option) {
     World world =
