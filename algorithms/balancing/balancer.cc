@@ -194,7 +194,7 @@ void Balancer::on_request(const Request& request, Step<Balancer>& step) {
     // A request without a client comes from the operator, who waits for no answer.
     forward_directly(pending, step);
   } else {
-    retries_.budget().record_request(now_);
+    retries_.budget().record_request();
     route(pending, step);
   }
   pop_ended_requests();
@@ -488,7 +488,7 @@ void Balancer::expire_attempt(Attempt& attempt, Step<Balancer>& step) {
 bool Balancer::send_hedge(PendingRequest& pending, Step<Balancer>& step) {
   if (!config_.hedge || pending.picks >= config_.hedge->max_attempts) return false;
   if (candidates_.empty() || !retries_.is_idempotent(pending.request) ||
-      !retries_.charge_budget(pending, now_, in_flight_))
+      !retries_.charge_budget(pending, in_flight_))
     return false;
   route(pending, step);
   return true;
@@ -533,7 +533,7 @@ void Balancer::retry_or_end(PendingRequest& pending, Ending ending, std::optiona
                             !retries_.allows(pending.request, pending, failure, now_) ||
                             (config_.retry_to == balancing::RetryTo::untried &&
                              !compute_exclusions(pending, FullEndpoints::allowed));
-  if (cannot_retry || !retries_.charge_budget(pending, now_, in_flight_))
+  if (cannot_retry || !retries_.charge_budget(pending, in_flight_))
     return end_request(pending, ending, step);
   ++pending.retries;
   step.reach(Goal::request_retried);

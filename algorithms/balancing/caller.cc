@@ -96,7 +96,7 @@ void Caller::begin_call(std::uint32_t job_number, Step<Endpoint>& step) {
   if (job.failure) return;
   ++job.open_calls;
   ++dependency.open_calls;
-  dependency.retries.budget().record_request(now);
+  dependency.retries.budget().record_request();
 
   const std::uint32_t slot = calls_.acquire();
   Call& call = calls_[slot];
@@ -189,7 +189,7 @@ void Caller::fail_attempt(Call& call, RetryOn failure, const RequestFailure& rea
   Retries& retries = dependency.retries;
   retries.budget().record_failure();
   if (!is_still_needed(call, now) || !retries.allows(call.request, call.history, failure, now) ||
-      !retries.charge_budget(call.history, now, dependency.open_calls))
+      !retries.charge_budget(call.history, dependency.open_calls))
     return end_call(call, /*succeeded=*/false, step);
   ++call.history.retries;
   if (!dependency.options->backoff) return begin_attempt(call, step);

@@ -39,9 +39,9 @@ bool Retries::is_idempotent(const Request& request) const {
          !config_->non_idempotent.happens(mix(digest(request.id)));
 }
 
-bool Retries::charge_budget(const AttemptHistory& history, Time now, std::uint64_t in_flight) {
+bool Retries::charge_budget(const AttemptHistory& history, std::uint64_t in_flight) {
   // As in Envoy, a request does not compete with its own earlier retry.
-  if (!budget_.try_spend(now, in_flight, repeated_requests_ - history.is_repeated())) return false;
+  if (!budget_.try_spend(in_flight, repeated_requests_ - history.is_repeated())) return false;
   repeated_requests_ += !history.is_repeated();
   return true;
 }

@@ -41,7 +41,7 @@ class Retries {
   bool is_idempotent(const Request& request) const;
   // Charges the budget for a retry or a hedged copy. Returns false if the budget does
   // not allow one.
-  bool charge_budget(const AttemptHistory& history, Time now, std::uint64_t in_flight);
+  bool charge_budget(const AttemptHistory& history, std::uint64_t in_flight);
   void record_request_end(const AttemptHistory& history) {
     repeated_requests_ -= history.is_repeated();
   }

@@ -106,7 +106,7 @@ class Client final : public Process {
                      std::optional<std::uint32_t> forced_target = {});
   void set_deadlines(std::uint32_t session_index, StepContext& context);
   void send_attempt(std::uint32_t session_index, StepContext& context);
-  bool spend_retry_budget(ClientSession& session, Time now);
+  bool spend_retry_budget(ClientSession& session);
   void send_to_next_server(std::uint32_t session_index, StepContext& context);
   void handle_start_of_streamed_reply(PayloadRef payload, StepContext& context);
   bool waits_for(const ClientSession& session, NodeId server) const;

@@ -37,7 +37,7 @@ void Client::begin_request(std::uint32_t session_index, const Command& requested
     session.has_reply_begun = false;
   }
   final_reads_.note_command(requested);
-  retry_budget_.record_request(context.local_now);
+  retry_budget_.record_request();
 
   const bool is_job = command.operation == Operation::work;
   session.is_busy = true;
@@ -111,9 +111,9 @@ void Client::send_attempt(std::uint32_t session_index, StepContext& context) {
   }
 }
 
-bool Client::spend_retry_budget(ClientSession& session, Time now) {
+bool Client::spend_retry_budget(ClientSession& session) {
   session.was_retry_due = true;
-  return retry_budget_.try_spend(now, /*in_flight=*/0, /*retries_in_flight=*/0);
+  return retry_budget_.try_spend(/*in_flight=*/0, /*retries_in_flight=*/0);
 }
 
 void Client::send_to_next_server(std::uint32_t session_index, StepContext& context) {
@@ -238,8 +238,7 @@ void Client::handle_connection_error(const ConnectionError& error, StepContext& 
       session.abandoned_sequence = session.sequence;
       end_request(session_index, outcome_of_refusal(operation), 0, context, reconnect_pause);
     } else if (operation != Operation::work &&
-               session.immediate_resends++ < max_immediate_resends &&
-               spend_retry_budget(session, context.local_now)) {
+               session.immediate_resends++ < max_immediate_resends && spend_retry_budget(session)) {
       send_to_next_server(session_index, context);
     }
   }
@@ -261,7 +260,7 @@ void Client::handle_overload(std::uint32_t session_index, StepContext& context) 
 void Client::retry_unanswered(std::uint32_t session_index, StepContext& context) {
   ClientSession& session = sessions_[session_index];
   // A retry that the budget denies is no attempt, so the request may ask again later.
-  const bool may_retry = spend_retry_budget(session, context.local_now);
+  const bool may_retry = spend_retry_budget(session);
   if (may_retry) ++session.attempts;
   if (session.attempts < workload_.attempts || session.command.operation != Operation::work) {
     retry_deadlines_.push({saturating_add(context.local_now, *workload_.retry_after), session_index,

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "sim/base/decay.h"
-
 namespace ballast {
 
 DurationRange BackOff::waits_before(std::uint32_t retry) const {
@@ -31,8 +29,6 @@ RetryBudget::RetryBudget(const std::optional<BudgetOptions>& options) : options_
     tokens_ = throttle->max_tokens * one_token;
   } else if (const auto* tokens = std::get_if<budgets::Tokens>(&*options_)) {
     tokens_ = tokens->cap * one_token;
-  } else if (const auto* leaky = std::get_if<budgets::Leaky>(&*options_)) {
-    reserve_ = leaky->min_per_second * one_token;
   }
 }
 
@@ -42,13 +38,10 @@ std::int64_t RetryBudget::to_token_units(const Ratio& ratio) {
       (static_cast<Wide>(one_token) * ratio.numerator + ratio.denominator - 1) / ratio.denominator);
 }
 
-void RetryBudget::record_request(Time now) {
+void RetryBudget::record_request() {
   if (!options_) return;
   if (const auto* tokens = std::get_if<budgets::Tokens>(&*options_)) {
     tokens_ = std::min(tokens_ + to_token_units(tokens->per_request), tokens->cap * one_token);
-  } else if (const auto* leaky = std::get_if<budgets::Leaky>(&*options_)) {
-    decay_tokens(now);
-    tokens_ += to_token_units(leaky->percent);
   }
 }
 
@@ -66,7 +59,7 @@ void RetryBudget::record_failure() {
     tokens_ = std::max(tokens_ - one_token, std::int64_t{0});
 }
 
-bool RetryBudget::try_spend(Time now, std::uint64_t in_flight, std::uint64_t retries_in_flight) {
+bool RetryBudget::try_spend(std::uint64_t in_flight, std::uint64_t retries_in_flight) {
   if (!options_) return true;
   if (const auto* throttle = std::get_if<budgets::Throttle>(&*options_)) {
     return 2 * tokens_ > throttle->max_tokens * one_token;
@@ -75,25 +68,9 @@ bool RetryBudget::try_spend(Time now, std::uint64_t in_flight, std::uint64_t ret
     const std::uint64_t allowed = share->percent.of(in_flight);
     return retries_in_flight < std::max<std::uint64_t>(allowed, share->min_concurrency);
   }
-  decay_tokens(now);
-  std::int64_t& balance = tokens_ >= one_token ? tokens_ : reserve_;
-  if (balance < one_token) return false;
-  balance -= one_token;
+  if (tokens_ < one_token) return false;
+  tokens_ -= one_token;
   return true;
-}
-
-// Earned tokens decay exponentially with the time constant ttl, where Finagle expires them in
-// slices. The reserve refills within a second.
-void RetryBudget::decay_tokens(Time now) {
-  const auto* leaky = std::get_if<budgets::Leaky>(&*options_);
-  if (leaky == nullptr) return;
-  const Duration elapsed = now - decayed_at_;
-  decayed_at_ = now;
-  tokens_ = decayed(tokens_, elapsed, leaky->ttl);
-  const std::int64_t full = leaky->min_per_second * one_token;
-  const Wide filled = static_cast<Wide>(static_cast<std::uint64_t>(full)) *
-                      static_cast<std::uint64_t>(std::min(elapsed.ns, (1_s).ns)) / (1_s).ns;
-  reserve_ = std::min(full, reserve_ + static_cast<std::int64_t>(filled));
 }
 
 }  // namespace ballast

@@ -72,20 +72,6 @@ struct Share {
              field("min_concurrency", &Share::min_concurrency,
                    "The number of retries that is always allowed.")};
 };
-// This budget follows Finagle's RetryBudget.
-struct Leaky {
-  Ratio percent{1, 5};
-  std::uint32_t min_per_second = 10;
-  Duration ttl = 10_s;
-  static constexpr std::string_view name = "leaky";
-  static constexpr std::string_view doc =
-      "Each request earns part of a retry, which expires; a reserve refills every second.";
-  static constexpr auto fields =
-      Fields{field("percent", &Leaky::percent, "Retries per request.").at_most(1'000),
-             field("min_per_second", &Leaky::min_per_second,
-                   "Retries per second that are always allowed."),
-             field("ttl", &Leaky::ttl, "How long earned retries stay usable.").at_least((1_s).ns)};
-};
 // This budget follows the token bucket of M. Brooker (2022-02-28).
 struct Tokens {
   Ratio per_request{1, 10};
@@ -97,8 +83,7 @@ struct Tokens {
       field("cap", &Tokens::cap, "The initial and the largest number of tokens.").at_least(1)};
 };
 }  // namespace budgets
-using BudgetOptions =
-    std::variant<budgets::Throttle, budgets::Share, budgets::Leaky, budgets::Tokens>;
+using BudgetOptions = std::variant<budgets::Throttle, budgets::Share, budgets::Tokens>;
 
 // Without options, the budget is unlimited. Amounts are in units of 2^-32 tokens.
 class RetryBudget {
@@ -107,11 +92,11 @@ class RetryBudget {
   explicit RetryBudget(const std::optional<BudgetOptions>& options);
 
   // The owner calls these when a request arrives, when it succeeds, and when an attempt fails.
-  void record_request(Time now);
+  void record_request();
   void record_success();
   void record_failure();
   // Returns whether the budget allows one more retry now, and if so charges for it.
-  bool try_spend(Time now, std::uint64_t in_flight, std::uint64_t retries_in_flight);
+  bool try_spend(std::uint64_t in_flight, std::uint64_t retries_in_flight);
 
   // Drops the tokens, so that every retry has to be earned.
   void clear() { tokens_ = 0; }
@@ -121,13 +106,9 @@ class RetryBudget {
  private:
   static constexpr std::int64_t one_token = std::int64_t{1} << 32;
   static std::int64_t to_token_units(const Ratio& ratio);
-  void decay_tokens(Time now);
 
   std::optional<BudgetOptions> options_;
   std::int64_t tokens_ = 0;
-  Time decayed_at_;
-  // A leaky budget pays from this reserve (min_per_second) once the earned tokens are spent.
-  std::int64_t reserve_ = 0;
 };
 
 }  // namespace ballast

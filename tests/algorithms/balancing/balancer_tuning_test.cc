@@ -41,7 +41,7 @@ TEST_CASE("a throttle stops retries when failures have cost half of `max_tokens`
     for (int i = 0; i < 100; ++i) retries.record_success();  // a full budget earns nothing
     return steps_until([&] {
       retries.record_failure();
-      return !retries.try_spend({}, 1, 0);
+      return !retries.try_spend(1, 0);
     });
   };
   CHECK(failures(R"("max_tokens": 4)") == 2);
@@ -55,7 +55,7 @@ TEST_CASE("an empty throttle earns `token_ratio` for each success") {
     for (int i = 0; i < 10; ++i) retries.record_failure();
     return steps_until([&] {
       retries.record_success();
-      return retries.try_spend({}, 1, 0);
+      return retries.try_spend(1, 0);
     });
   };
   CHECK(successes(R"("token_ratio": 0.5)") == 11);
@@ -65,10 +65,10 @@ TEST_CASE("an empty throttle earns `token_ratio` for each success") {
 TEST_CASE("an empty budget of tokens earns `per_request` for each request") {
   const auto requests = [](const std::string& option) {
     RetryBudget retries(options_of<budgets::Tokens>(option));
-    steps_until([&] { return !retries.try_spend({}, 1, 0); });
+    steps_until([&] { return !retries.try_spend(1, 0); });
     return steps_until([&] {
-      retries.record_request({});
-      return retries.try_spend({}, 1, 0);
+      retries.record_request();
+      return retries.try_spend(1, 0);
     });
   };
   CHECK(requests(R"("per_request": 0.05)") == 20);

@@ -20,40 +20,28 @@ Time at(Duration since) { return Time{} + since; }
 TEST_CASE("gRPC's throttle: retries while more than half of the tokens are left") {
   RetryBudget budget(BudgetOptions(budgets::Throttle{}));
   for (int i = 0; i < 4; ++i) budget.record_failure();  // 6 of 10 left
-  CHECK(budget.try_spend({}, 1, 0));
+  CHECK(budget.try_spend(1, 0));
   budget.record_failure();
-  CHECK(!budget.try_spend({}, 1, 0));  // 5 are not more than half
+  CHECK(!budget.try_spend(1, 0));  // 5 are not more than half
   for (int i = 0; i < 9; ++i) budget.record_success();
-  CHECK(budget.try_spend({}, 1, 0));
+  CHECK(budget.try_spend(1, 0));
 }
 
 TEST_CASE("Envoy's budget: a fifth of the requests in flight, and three in any case") {
   RetryBudget budget(BudgetOptions(budgets::Share{}));
-  CHECK(budget.try_spend({}, 1, 2));
-  CHECK(!budget.try_spend({}, 15, 3));
-  CHECK(budget.try_spend({}, 20, 3));
-  CHECK(!budget.try_spend({}, 20, 4));
-}
-
-TEST_CASE("Finagle's budget: a fifth of a retry for each request, and a reserve each second") {
-  budgets::Leaky options;
-  options.min_per_second = 2;
-  RetryBudget budget{BudgetOptions(options)};
-  for (int i = 0; i < 10; ++i) budget.record_request({});
-  for (int i = 0; i < 4; ++i) CHECK(budget.try_spend({}, 1, 0));  // two of each
-  CHECK(!budget.try_spend({}, 1, 0));
-  CHECK(budget.try_spend(at(500_ms), 1, 0));
-  CHECK(!budget.try_spend(at(500_ms), 1, 0));
-  CHECK(budget.try_spend(at(1_s), 1, 0));
+  CHECK(budget.try_spend(1, 2));
+  CHECK(!budget.try_spend(15, 3));
+  CHECK(budget.try_spend(20, 3));
+  CHECK(!budget.try_spend(20, 4));
 }
 
 TEST_CASE("a token bucket of a tenth per request allows one retry for ten requests") {
   RetryBudget budget(BudgetOptions(budgets::Tokens{}));
-  for (int i = 0; i < 5; ++i) CHECK(budget.try_spend({}, 1, 0));
-  CHECK(!budget.try_spend({}, 1, 0));
-  for (int i = 0; i < 11; ++i) budget.record_request({});
-  CHECK(budget.try_spend({}, 1, 0));
-  CHECK(!budget.try_spend({}, 1, 0));
+  for (int i = 0; i < 5; ++i) CHECK(budget.try_spend(1, 0));
+  CHECK(!budget.try_spend(1, 0));
+  for (int i = 0; i < 11; ++i) budget.record_request();
+  CHECK(budget.try_spend(1, 0));
+  CHECK(!budget.try_spend(1, 0));
 }
 
 TEST_CASE("a token bucket lets a burst through and then its rate") {
