@@ -103,8 +103,7 @@ WORDS = [
     Ban("old name",
         r"(?i)misfor" + "tune|amb" + "ush|med" + "dle|ill" + "ness|betr" + "ayed|lag" + "gard|portf"
         + r"olio|\bmost_(?!votes|recent|of\b|of_them)\w",
-        "the name that sim/base/renamed.tsv gives", "// misfor" + "tune strikes",
-        r"(?!sim/base/renamed|tests/cli/names_test)"),
+        "the term of the glossary", "// misfor" + "tune strikes", ""),
     Ban("paraphrase", r"\b(has|have|had|having|with|without)[\s/#]+(a|no)[\s/#]+say\b",
         '"is a voter"', "// n1 has a\n// say", ""),
 ]

@@ -52,7 +52,6 @@ def arguments():
     parser.add_argument("--style")
     parser.add_argument("--cells", action="append", default=[])
     parser.add_argument("--metrics", type=lambda text: text.split(","))
-    parser.add_argument("--value")
     parser.add_argument("--kind", action="append", default=[])
     parser.add_argument("--json", action="store_true")
     parser.add_argument("--directory", default=".")
@@ -118,7 +117,11 @@ def draw(kind, results, options):
         results = results.with_baselines()
     if kind in ("curve", "compare", "metrics"):
         return function(results, options.metrics)
-    return function(results, options.value) if kind == "heat" else function(results)
+    if kind != "heat":
+        return function(results)
+    if len(options.metrics or []) > 1:
+        raise data.NoData("heat: a heat map shows one metric; name only one in --metrics")
+    return function(results, options.metrics and options.metrics[0])
 
 
 def main():
@@ -136,9 +139,7 @@ def main():
     missing = []
     try:
         results = data.together([data.read(place) for place in options.places])
-        named = [name for name in [*(options.metrics or []), options.value]
-                 if name not in (None, "violated")]
-        if named:
+        if named := [name for name in options.metrics or [] if name != "violated"]:
             metrics.chosen(results, named)
     except data.NoData as why:
         print(f"ballast: {why}", file=sys.stderr)
@@ -152,8 +153,8 @@ def main():
     except ValueError as why:
         print(f"ballast: {why}", file=sys.stderr)
         return 64
-    if not options.kinds and not (results.curve or results.varied):
-        options.kinds = ["metrics"] * bool(options.metrics) + ["heat"] * bool(options.value)
+    if options.metrics and not (options.kinds or results.curve or results.varied):
+        options.kinds = ["metrics" if named else "heat"]
     wants_all = "all" in options.kinds
     most = 1 if names_one_file(options.out) else len(KINDS) if options.kinds else USUAL_COUNT
     for count, kind in enumerate(KINDS if wants_all else options.kinds or usual_kinds(results)):

@@ -26,7 +26,6 @@ struct FieldSpec {
   bool is_group_wide = false;
   bool is_capacity_limit = false;
   std::string_view topic = {};
-  std::string_view former_name = {};
 };
 
 // Describes a member of type T in struct S.
@@ -70,12 +69,6 @@ struct Field : FieldSpec {
   constexpr Field under(std::string_view heading) const {
     Field f = *this;
     f.topic = heading;
-    return f;
-  }
-  // The input may still use this old name.
-  constexpr Field formerly(std::string_view old) const {
-    Field f = *this;
-    f.former_name = old;
     return f;
   }
 };

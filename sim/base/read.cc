@@ -147,11 +147,8 @@ const Value* ObjectReader::take(std::string_view key) {
 }
 
 void ObjectReader::read_member(const FieldSpec& spec, void* out, ReadFunction read) {
-  const bool is_old = !spec.former_name.empty() && object_.find(spec.name) == nullptr &&
-                      object_.find(spec.former_name) != nullptr;
-  const std::string_view key = is_old ? spec.former_name : spec.name;
-  if (const Value* v = take(key)) {
-    const Reader::Level level = reader_.enter(key);
+  if (const Value* v = take(spec.name)) {
+    const Reader::Level level = reader_.enter(spec.name);
     if (!read(*v, out, reader_, spec.limits)) good_ = false;
   } else if (spec.required) {
     missing(spec.name);

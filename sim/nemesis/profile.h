@@ -167,8 +167,7 @@ struct Profile {
       field("episode_share", &Profile::episode_share,
             "The share of the events that goes to runs of episodes. An episode is a short sequence "
             "of related faults, timed by the nodes' own timeout and round trip. It uses only "
-            "faults of `families`.")
-          .formerly("combined_share"),
+            "faults of `families`."),
       field("episodes", &Profile::episodes,
             "The kinds of episodes: the leader's outage with a second fault (failover); a paused "
             "node that then gets old messages at their original pace (late_wakeup); a fault "

@@ -557,14 +557,6 @@ std::string ScenarioHints::example(std::string_view path) const {
 }
 
 void ScenarioHints::advise(std::string_view path, const Value& member, Problem& error) const {
-  if (member.key == "gray_failures") {
-    error.suggestion.clear();
-    error.sentence +=
-        R"(; these are faults now, as in "faults": [)"
-        R"({"at": "1s", "for": "2s", "slow_node": {"nodes": 1, "factor": 10}}, )"
-        R"({"at": "4s", "for": "2s", "fail_requests": {"nodes": 1, "share": "20%"}}])";
-    return;
-  }
   if (member.key == "seeds" && path == "scenario") {
     error.sentence += "; a scenario has one seed, and `sweep --seeds 1..100` runs it with many";
     return;

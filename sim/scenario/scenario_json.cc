@@ -285,17 +285,9 @@ bool read_check(const Value& v, CheckSpec& check, Reader& r) {
                      "liveness is named twice; a run heals in one way");
     return read_body(*named, check.liveness.emplace(), r);
   }
-  if (present_property_name(named->name) == QuorumLiveness::name)
+  if (named->name == QuorumLiveness::name)
     return read_body(*named, check.quorum_liveness.emplace(), r);
   if (named->name == StableLeader::name) return read_body(*named, check.stable_leader.emplace(), r);
-  // The new name alone would select another way to heal.
-  if (named->name == "progress" || named->name == "recovery") {
-    const std::string heal = named->name == "progress" ? "scheduled" : "all";
-    return r.error(ErrorCode::unknown_name, named->name_at,
-                   "the check " + in_quotes(named->name) +
-                       " is now liveness with \"heal\": " + in_quotes(heal),
-                   Liveness::name);
-  }
   if (std::find(names.begin(), names.end(), named->name) == names.end()) {
     if (!needs_absent_part(named->name).empty())
       return r.unknown(named->name_at, named->name, names);

@@ -12,38 +12,6 @@ RAFT = {"duration": "1s", "nodes": {"server": {"count": 3, "algorithm": "raft"}}
 FILE = "scenarios/quick/raft_leader_crash.json"
 
 
-def nested(path, value):
-    for key in reversed(path):
-        value = {key: value}
-    return value
-
-
-def scenario_with(old, where):
-    """The members of a scenario that use an old name at this place."""
-    first, *rest = where.split(".")
-    if where == "check.liveness.outside_core":
-        return {"check": [nested(rest, old)]}
-    if first == "checks":
-        return {"check": [old]}
-    if first == "check":
-        return {"check": [nested(rest, {old: 1})]}
-    if first == "faults":
-        return {"faults": [{"at": "1ms", **nested(rest, {old: 1})}]}
-    if first == "roles":
-        return {"faults": [{"at": "1ms", "crash": old}]}
-    if where == "workload.script.administer":
-        return {"workload": {"script": [{"administer": {old: 1}}]}}
-    if where == "workload.arrivals.mmpp":
-        return {"workload": nested(rest, {"states": [{old: 1}]})}
-    if first == "workload":
-        return {"workload": nested(rest, {old: 1})}
-    if first == "nodes":
-        return {"nodes": {"a": {"program": "true", old: "maelstrom"}}}
-    if first == "algorithms":
-        return {"nodes": {"a": {"algorithm": old}}}
-    return {"nodes": {"a": {"algorithm": first, "config": nested(rest, {old: 1})}}}
-
-
 class OldNames(Case):
     def test_a_removed_option_is_accepted_only_with_its_former_default(self):
         for entries, variates, code, said in ((0, False, 0, "s.json"),
@@ -55,35 +23,11 @@ class OldNames(Case):
                 "statistics": {"control_variates": variates}}))
             self.command("validate s.json", code, said)
 
-    def words_with(self, old, where):
-        """A command line that uses an old name at this place, and its exit code."""
-        (self.folder / "s.json").write_text(json.dumps({"name": "s", **RAFT}))
-        if where == "options":
-            return ("bugs run" if old == "--portfolio" else "sweep s.json") + f" {old} x", 64
-        if where == "list":
-            return f"list {old}", 64
-        if where == "mutant.class":
-            return f"bugs list --up-to {old}", 64
-        if where == "profiles":
-            return f"run s.json --profile {old}", 64
-        if where.startswith("profile"):
-            profile = {old: 1} if where == "profile" else {"families": [old]}
-            (self.folder / "p.json").write_text(json.dumps({"name": "p", **profile}))
-            return "run s.json --profile p.json", 65
-        scenario = {"name": "s", **RAFT, **scenario_with(old, where)}
-        (self.folder / "s.json").write_text(json.dumps(scenario))
-        return "validate s.json", 65
-
-    @pytest.mark.needs("balancing")
-    def test_each_old_name_of_the_input_is_refused_with_the_new_one(self):
-        elsewhere = {"output", "accepted", "facts.policy_set.rule"}
+    def test_an_old_option_is_refused_with_the_new_one(self):
         for row in RENAMED:
-            for where in set(row["where"].split()) - elsewhere:
-                with self.subTest(row["old"], where=where):
-                    line, code = self.words_with(row["old"], where)
-                    answer = json.loads(ballast(*line.split(), "--json", code=code).stdout)
-                    errors = answer.get("errors") or answer["files"][0]["errors"]
-                    self.assertIn(row["new"], [error.get("suggestion") for error in errors])
+            if row["old"].startswith("--"):
+                error = refusal(row["where"], "results", row["old"], "x")
+                self.assertEqual(error["suggestion"], row["new"])
 
     def test_liveness_heals_in_one_way(self):
         for check, code, *values in (
@@ -92,8 +36,6 @@ class OldNames(Case):
                  '"heal": "core"'),
                 ([{"liveness": {"within": "1s", "timeout_multiple": 9}}], "invalid_config",
                  "within", "timeout_multiple"),
-                (["progress"], "unknown_name", '"heal": "scheduled"'),
-                (["recovery"], "unknown_name", '"heal": "all"'),
                 (["liveness", {"liveness": {"heal": "all"}}], "duplicate", "liveness")):
             self.play_error(RAFT, code, *values, workload={}, check=check)
 

@@ -9,8 +9,7 @@ namespace {
 
 ExitCode execute_plot(const Arguments& arguments) {
   std::vector<std::string> options;
-  for (const std::string option :
-       {"--out", "--title", "--size", "--style", "--metrics", "--value"}) {
+  for (const std::string option : {"--out", "--title", "--size", "--style", "--metrics"}) {
     // An empty title counts too.
     if (!arguments.all(option).empty()) options.push_back(option + "=" + arguments.text(option));
   }
@@ -54,9 +53,8 @@ CommandSpec plot_spec() {
        {"--style", "NAME", "A style of matplotlib, such as grayscale"},
        {"--cells", "PATH=A,B", "Draw only the cells of a grid with these values; may be repeated",
         Occurs::any_number},
-       {"--metrics", "A,B,C", "The panels of the kinds curve, compare and metrics"},
-       {"--value", "NAME",
-        "The metric of a heat map; default violations, the first one asked, or p99"},
+       {"--metrics", "A,B,C",
+        "The panels of the kinds curve, compare and metrics; a heat map takes one"},
        json_option},
       execute_plot,
       ProgramUse::typed};

@@ -248,11 +248,10 @@ class EffectReader {
       if (!known) object_.fail();
     }
     Duration after{-1};
-    const bool is_range = effect_.find("max_after") != nullptr || effect_.find("most") != nullptr;
+    const bool is_range = effect_.find("max_after") != nullptr;
     object_.read_member({"after", {}, {0}, is_range}, &after, read_span);
     Duration max_after = after;
-    object_.read_member({.name = "max_after", .limits = {after.ns}, .former_name = "most"},
-                        &max_after, read_span);
+    object_.read_member({.name = "max_after", .limits = {after.ns}}, &max_after, read_span);
     if (!object_.finish()) return;
     if (after.ns < 0) return step_.cancel_timer(static_cast<std::uint32_t>(index));
     step_.set_timer(static_cast<std::uint32_t>(index), after, max_after);
@@ -437,8 +436,8 @@ Hello read_hello(std::string_view line) {
   object.may_have("summary", hello.summary);
   read_timers(object, hello, r);
   object.may_have("operations", hello.operations);
-  object.read_member({.name = "max_timeout", .limits = max_timeouts, .former_name = "patience"},
-                     &hello.max_timeout, read_span);
+  object.read_member({.name = "max_timeout", .limits = max_timeouts}, &hello.max_timeout,
+                     read_span);
   if (const Value* options = object.take("options")) {
     const Reader::Level level = r.enter("options");
     hello.options = *options;

@@ -55,7 +55,7 @@ std::string diff_page(const Arguments& arguments, const NamedRun& a, const Named
 }
 
 ExitCode execute_diff(const Arguments& arguments) {
-  const std::uint64_t context = arguments.number("--context", 0, 1000).value_or(3);
+  constexpr std::uint64_t context_lines = 3;
   const NamedRun a = find_run(arguments.text("A"), arguments);
   const NamedRun b = find_run(arguments.text("B"), arguments);
   OutputFile page{arguments.text("--html"), {}, std::string(report_begins)};
@@ -65,7 +65,7 @@ ExitCode execute_diff(const Arguments& arguments) {
     inputs.push_back(arguments.text(name) + "/report.html");
   }
   if (!page.path.empty()) check_output(page, inputs);
-  const Divergence parted = first_divergence(a.scenario, b.scenario, context);
+  const Divergence parted = first_divergence(a.scenario, b.scenario, context_lines);
   if (!page.path.empty()) {
     page.text = diff_page(arguments, a, b, parted);
     write_files({page}, inputs);
@@ -85,7 +85,6 @@ CommandSpec diff_spec() {
           "Exit code 0 if the runs are the same, 1 if they diverge.",
           {{"A", "", "A scenario, FILE@SEED, a repro.json or the directory of a run", Occurs::once},
            {"B", "", "The second run, in any of these forms", Occurs::once},
-           {"--context", "N", "Lines to show before and after; default 3"},
            {"--html", "FILE", "Write a page with both runs in one diagram"},
            recordings_option,
            program_option,

@@ -10,7 +10,6 @@ import simulator
 
 FOLDER = simulator.ROOT / "sim/extensions/programs"
 SCHEMA = json.loads((FOLDER / "schema.json").read_text())
-OLD_NAMES = {"most"}
 
 # This node shows all that its handlers get as its state, and asks for every effect at its boot.
 MIRROR = """
@@ -115,7 +114,7 @@ def test_a_node_can_ask_for_each_member_of_each_effect():
     asked = {(effect["do"], name) for effect in answer["effects"] for name in effect}
     assert asked == {(form["properties"]["do"]["const"], name)
                      for form in SCHEMA["definitions"]["effect"]["anyOf"]
-                     for name in form["properties"].keys() - OLD_NAMES}
+                     for name in form["properties"]}
     assert answer["effects"][0]["body"] == [1]
 
 

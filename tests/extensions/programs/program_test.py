@@ -166,20 +166,6 @@ class Mistakes(Case):
             self.play(1)
             self.assertEqual(json.loads(self.result("summary.json"))["violations"][0]["code"], code)
 
-    def test_the_old_names_still_work(self):
-        old = STUBBORN.replace("max_timeout", "patience").replace("max_after", "most")
-        self.scenario({"program": "python3 node.py"})
-        fingerprints = []
-        for text in STUBBORN, old, old.replace('"most": "100ms"', '"most": "60ms"'):
-            (self.mine / "node.py").write_text(text)
-            done = self.ballast("run", "s.json", "--allow-programs", "--json", "--profile", "mild",
-                                cwd=self.mine, code=None)
-            fingerprints.append(json.loads(done.stdout)["fingerprint"])
-        self.assertEqual([each == fingerprints[0] for each in fingerprints], [True, True, False])
-        self.canned({"effects": [{"do": "fail", "sentence": "no"}]})
-        self.command("run mine/s.json --set expect.verdict=violated --set expect.property=ensure",
-                     0, "VIOLATED assertion")
-
     def test_the_last_words_of_each_language(self):
         for sample in (HERE / "last_words.txt").read_text().split("\n=== ")[1:]:
             words, log = sample.split("\n", 1)

@@ -167,7 +167,7 @@ class New(Case):
                                   ("scenario regoins", "regions"), ("node x --kit 6.584", "6.5840"),
                                   ("scenario maelstrom --program x --workload kafak", "kafka")):
             self.command_error("new " + words, 64, "unknown_name", suggestion=suggestion)
-        self.command_error("new node x --format xml", 64, "unknown_option", suggestion="--json")
+        self.command_error("new node x --format xml", 64, "unknown_option", "--format")
         for words, *error in (
                 ("raft x --language c", "wrong_value", "--language", '"c"', "go"),
                 ("scenario maelstrom --program x", "missing_argument", "--workload"),

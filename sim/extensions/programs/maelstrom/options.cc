@@ -19,8 +19,7 @@ bool read_options(const Value& v, Options& options, Reader& r) {
   object.may_have("isolation", options.isolation);
   object.may_have("topology", options.topology);
   object.may_have("settle", options.settle, up_to_a_day);
-  object.read_member({.name = "max_timeout", .limits = up_to_a_day, .former_name = "patience"},
-                     &options.max_timeout, read_erased<Duration>);
+  object.may_have("max_timeout", options.max_timeout, up_to_a_day);
   object.may_have("first_id", options.first_id, {0, 1});
   return object.finish();
 }

@@ -250,8 +250,6 @@ std::optional<std::string> read_server(const Value& group, ObjectReader& object,
   Value given{.kind = Value::Kind::object, .at = group.at};
   ServerSpec::fields.each([&](const FieldSpec& field) {
     if (const Value* member = object.take(field.name)) given.children.push_back(*member);
-    if (!field.former_name.empty() && group.find(field.former_name) != nullptr)
-      given.children.push_back(*object.take(field.former_name));
   });
   ServerSpec spec;
   bool good = read(given, spec, r);

@@ -234,7 +234,6 @@ struct ServerSpec {
       field("client", &ServerSpec::client, "For a server: how the workload's requests reach it."),
       field("max_timeout", &ServerSpec::max_timeout,
             "For a server: its longest timeout for a silent peer. Random faults scale with it.")
-          .formerly("patience")
           .at_least(1'000'000)
           .at_most(86'400'000'000'000),
       field("consistency", &ServerSpec::consistency, "For a server: the model that it promises."),

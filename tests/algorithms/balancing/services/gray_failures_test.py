@@ -6,7 +6,6 @@ import pytest
 
 from notes import notes_in
 from service_runs import MS, Run, balancer, command, endpoint, write
-from simulator import require_error
 
 pytestmark = pytest.mark.area
 
@@ -104,8 +103,3 @@ def test_errors_need_an_endpoint():
     run = Run({"lb": balancer("s"), "s": endpoint()}, faults=[{"at": "0s", "fail_requests": 1}])
     assert [note["setting"] for note in notes_in(run.summary, "no_effect")] == [
         "faults.0.fail_requests"]
-
-
-def test_the_old_option_is_refused_with_the_new_form():
-    write({"s": endpoint(gray_failures=[{"kind": "slow"}])})
-    require_error(command("run", code=65)["errors"], "unknown_key", "slow_node", "fail_requests")

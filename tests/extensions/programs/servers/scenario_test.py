@@ -259,7 +259,6 @@ class Clients(ServerCase):
         self.play(scenario, 0, options="--until 2s")
         self.play(scenario, 0, expect={"failed": "< 1%"})  # copies the world
         self.play(store(check_determinism=True, handles_write_errors=True, max_timeout="1s"), 0)
-        self.play(store(patience="1s"), 0)  # its old name
         scenario["nodes"]["m"] = {"algorithm": "monitor"}
         self.play(scenario, 0, duration="40s")
         scenario["nodes"]["m"] = {"algorithm": "balancer", "members": ["s"]}
