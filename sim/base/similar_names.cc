@@ -16,18 +16,6 @@ namespace {
 
 using NameWords = std::vector<std::string>;
 
-// The candidate that has replaced an old name, or empty. A row is "old TAB new TAB where".
-std::string_view new_name(std::string_view old, std::span<const std::string_view> candidates) {
-  const std::string_view table = embedded_files("sim/base/renamed.tsv").front().text;
-  const std::string row_start = "\n" + std::string(old) + "\t";
-  if (table.find(row_start) == std::string_view::npos) return {};
-  for (const std::string_view candidate : candidates) {
-    const std::string row = row_start + std::string(candidate) + "\t";
-    if (table.find(row) != std::string_view::npos) return candidate;
-  }
-  return {};
-}
-
 // Other tools end a key with its unit. Ballast writes the unit in the value.
 bool is_unit_word(std::string_view word) {
   constexpr std::array unit_words{"ns",      "us", "ms", "milli", "s",   "sec", "second", "pct",
@@ -126,6 +114,18 @@ std::string_view with_shared_words(const NameWords& name, const std::vector<Know
 }
 
 }  // namespace
+
+// A row is "old TAB new TAB where".
+std::string_view new_name(std::string_view old, std::span<const std::string_view> candidates) {
+  const std::string_view table = embedded_files("sim/base/renamed.tsv").front().text;
+  const std::string row_start = "\n" + std::string(old) + "\t";
+  if (table.find(row_start) == std::string_view::npos) return {};
+  for (const std::string_view candidate : candidates) {
+    const std::string row = row_start + std::string(candidate) + "\t";
+    if (table.find(row) != std::string_view::npos) return candidate;
+  }
+  return {};
+}
 
 std::string_view closest_spelling(std::string_view name,
                                   std::span<const std::string_view> candidates) {

@@ -31,4 +31,7 @@ std::string_view closest(std::string_view name, std::span<const std::string_view
 std::string_view closest_spelling(std::string_view name,
                                   std::span<const std::string_view> candidates);
 
+// Returns the candidate that has replaced an old name according to renamed.tsv, or an empty name.
+std::string_view new_name(std::string_view old, std::span<const std::string_view> candidates);
+
 }  // namespace ballast

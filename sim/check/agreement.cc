@@ -40,7 +40,7 @@ class Agreement final : public Checker {
 
 const RegisterCheck<Agreement> agreement_check({
     .name = "agreement",
-    .summary = "No two nodes decide differently for one slot.",
+    .summary = "No two nodes decide differently for one slot or instance.",
     .source = "Lamport, \"Paxos Made Simple\", 2001, section 2.1; Paxos/Consensus.tla, Consistency",
     .rank = 10,
 });

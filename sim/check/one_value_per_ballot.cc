@@ -63,7 +63,8 @@ class OneValuePerBallot final : public Checker {
 
 const RegisterCheck<OneValuePerBallot> one_value_per_ballot_check({
     .name = "one_value_per_ballot",
-    .summary = "No two values are asked for or accepted in one ballot, except in a fast round.",
+    .summary = "No two values are asked for or accepted in one ballot. In a fast round, that holds "
+               "for each acceptor.",
     .source = "Lamport, Voting.tla",
     .rank = 210,
 });

@@ -318,10 +318,7 @@ struct QuorumLiveness {
 };
 
 // Kept tests may have the former name of a property.
-inline std::string present_property_name(std::string_view name) {
-  if (name == "ensure") return "assertion";
-  return std::string(name == "availability" ? QuorumLiveness::name : name);
-}
+std::string present_property_name(std::string_view name);
 
 struct StableLeader {
   std::uint32_t min_tenure = 10;

@@ -224,7 +224,7 @@ bool read_detector(const Value& v, Scenario& s, Reader& r) {
 bool read_excepted(const Value& v, CheckSpec& check, Reader& r) {
   if (!v.is(Value::Kind::string)) return r.wrong(v, "the name of a check");
   const std::vector<std::string_view> names = check_names();
-  if (std::find(names.begin(), names.end(), v.text) == names.end()) {
+  if (std::ranges::count(names, present_property_name(v.text)) == 0) {
     const bool is_misspelt =
         v.text.find(' ') == std::string::npos && !closest(v.text, names).empty();
     if (is_misspelt || !needs_absent_part(v.text).empty()) return r.unknown(v.at, v.text, names);
@@ -288,7 +288,8 @@ bool read_check(const Value& v, CheckSpec& check, Reader& r) {
   if (named->name == QuorumLiveness::name)
     return read_body(*named, check.quorum_liveness.emplace(), r);
   if (named->name == StableLeader::name) return read_body(*named, check.stable_leader.emplace(), r);
-  if (std::find(names.begin(), names.end(), named->name) == names.end()) {
+  const std::string name = present_property_name(named->name);
+  if (std::ranges::count(names, name) == 0) {
     if (!needs_absent_part(named->name).empty())
       return r.unknown(named->name_at, named->name, names);
     return report_unknown_check(*named, names, r);
@@ -297,7 +298,7 @@ bool read_check(const Value& v, CheckSpec& check, Reader& r) {
     return r.error(ErrorCode::unknown_key, named->name_at,
                    "the check \"" + std::string(named->name) + "\" has no options");
   }
-  check.safety->push_back(std::string(named->name));
+  if (std::ranges::count(*check.safety, name) == 0) check.safety->push_back(name);
   return true;
 }
 
@@ -314,6 +315,20 @@ bool read_checks(const Value& v, CheckSpec& check, Reader& r) {
     if (!check.excepts(name)) continue;
     good = r.error(ErrorCode::conflict, each.at,
                    "the check " + in_quotes(name) + " is both named and excepted");
+  }
+  // An old result names all checks that it does not except, also those that were merged since. In
+  // any other list, an old name must not turn off the shared check without a word.
+  const bool is_old_result = std::ranges::any_of(
+      v.children, [](const Value& each) { return present_property_name(each.text) != each.text; });
+  for (std::string& name : check.except) {
+    const std::string present = present_property_name(name);
+    if (present != name && !is_old_result)
+      good =
+          r.error(ErrorCode::unknown_name, v.at,
+                  formatted("the check {} is now part of {}", in_quotes(name), in_quotes(present)),
+                  present);
+    name = present;
+    std::erase(*check.safety, name);
   }
   // A list that names only whole-run checks keeps all safety checks.
   if (check.safety->empty()) check.safety.reset();
@@ -482,6 +497,13 @@ Places places_in(const Value& scenario, const Scenario& read) {
 }
 
 }  // namespace
+
+std::string present_property_name(std::string_view name) {
+  // A user's own check may have taken the old name.
+  const std::string_view successor =
+      find_check(name) == nullptr ? new_name(name, check_names()) : "";
+  return std::string(successor.empty() ? name : successor);
+}
 
 std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
                                       std::string_view file) {

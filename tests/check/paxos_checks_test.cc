@@ -93,9 +93,9 @@ TEST_CASE("one value per ballot: a fast round may have several") {
 
 TEST_CASE("one vote per ballot: an acceptor changes its mind in a fast round" *
           needs({"fast_paxos"})) {
-  Claims claims("one_vote_per_ballot", trio);
+  Claims claims("one_value_per_ballot", trio);
   claims.state(n1, accepted(b1, 5));
-  claims.state(n1, accepted(b1, 6));  // not a fast round
+  claims.state(n1, accepted(b1, 5));
   claims.state(n2, RoundOpened{b2, 3});
   claims.state(n1, accepted(b2, 5));
   claims.state(n2, accepted(b2, 6));
@@ -104,7 +104,7 @@ TEST_CASE("one vote per ballot: an acceptor changes its mind in a fast round" *
   claims.crash(n1);
   claims.state(n1, accepted(b2, 7));
   const Violation& violation = claims.violation();
-  CHECK(violation.property == "one_vote_per_ballot");
+  CHECK(violation.property == "one_value_per_ballot");
   CHECK(claims.figures() == "n1 ballot 2.n2: 5 at 0.004, 7 at 0.007");
   CHECK(violation.witnesses == std::vector<EventId>{{4}, {7}});
 }

@@ -52,7 +52,7 @@ TEST_CASE_FIXTURE(Sentences, "a violation says which promises and votes clash") 
 
 TEST_CASE_FIXTURE(Sentences, "a violation says which fast votes clash" * needs({"fast_paxos"})) {
   const Steps voted{{n1, RoundOpened{b1, 3}}, {n1, Accepted{b1, {5}}}};
-  violate("one_vote_per_ballot", voted, {{n1, crash}, {n1, Accepted{b1, {7}}}});
+  violate("one_value_per_ballot", voted, {{n1, crash}, {n1, Accepted{b1, {7}}}});
   check_golden("check/sentences/fast_rounds", texts);
 }
 

@@ -307,7 +307,7 @@ class Texts(Case):
         self.assertIn("log_cut", self.ballast("list", "facts").stdout)
         self.assertRegex(self.ballast("describe", "fact", "decided").stdout,
                          ": slot, value\n.*: agreement, validity")
-        self.assertIn(": decided, proposed\n", self.ballast("describe", "check", "validity").stdout)
+        self.assertIn(", proposed\n", self.ballast("describe", "check", "validity").stdout)
 
     @pytest.mark.needs("paxos")
     def test_a_complete_id_selects_one_mutant(self):

@@ -50,13 +50,9 @@ class BallotMonotonic final : public Checker {
   PerNode<ByInstance<Action>> highest_;  // the action with the highest ballot so far
 };
 
-const RegisterCheck<BallotMonotonic> ballot_monotonic_check({
-    .name = "ballot_monotonic",
-    .summary = "For each instance, a replica's ballot never decreases, across restarts too, and it "
-               "accepts nothing below it.",
-    .source = "Sutra, \"On the correctness of Egalitarian Paxos\", 2020, section 4",
-    .rank = 390,
-});
+// For each instance, a replica's ballot never decreases, across restarts too, and it accepts
+// nothing below it (Sutra, "On the correctness of Egalitarian Paxos", 2020, section 4).
+const ExtendCheck<BallotMonotonic> ballot_monotonic_check("promise_never_lowered", "epaxos");
 
 }  // namespace
 }  // namespace ballast

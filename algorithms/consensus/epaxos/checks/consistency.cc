@@ -42,13 +42,9 @@ class Consistency final : public Checker {
   ByInstance<Commit> first_;
 };
 
-const RegisterCheck<Consistency> consistency_check({
-    .name = "consistency",
-    .summary = "No two replicas commit different commands, or the same one with different "
-               "attributes, in one instance.",
-    .source = "Moraru, Andersen and Kaminsky 2013, section 4.2; EgalitarianPaxos.tla, Consistency",
-    .rank = 370,
-});
+// No two replicas commit different commands, or the same one with different attributes, in one
+// instance (Moraru, Andersen and Kaminsky 2013, section 4.2; EgalitarianPaxos.tla, Consistency).
+const ExtendCheck<Consistency> consistency_check("agreement", "epaxos");
 
 }  // namespace
 }  // namespace ballast

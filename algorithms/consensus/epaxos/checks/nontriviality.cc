@@ -23,12 +23,9 @@ class Nontriviality final : public Checker {
   Proposals* proposals_ = nullptr;
 };
 
-const RegisterCheck<Nontriviality> nontriviality_check({
-    .name = "nontriviality",
-    .summary = "Any command that a replica commits was proposed by a client.",
-    .source = "Moraru, Andersen and Kaminsky 2013, section 4.2",
-    .rank = 350,
-});
+// Any command that a replica commits was proposed by a client (Moraru, Andersen and Kaminsky 2013,
+// section 4.2).
+const ExtendCheck<Nontriviality> nontriviality_check("validity", "epaxos");
 
 }  // namespace
 }  // namespace ballast

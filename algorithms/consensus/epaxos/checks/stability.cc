@@ -48,12 +48,9 @@ class Stability final : public Checker {
   PerNode<ByInstance<Commit>> commits_;
 };
 
-const RegisterCheck<Stability> stability_check({
-    .name = "stability",
-    .summary = "A replica never changes a committed instance, not even after a restart.",
-    .source = "Moraru, Andersen and Kaminsky 2013, section 4.2",
-    .rank = 360,
-});
+// A replica never changes a committed instance, not even after a restart (Moraru, Andersen and
+// Kaminsky 2013, section 4.2).
+const ExtendCheck<Stability> stability_check("integrity", "epaxos");
 
 }  // namespace
 }  // namespace ballast

@@ -36,12 +36,9 @@ class OneVotePerBallot final : public Checker {
   std::map<Ballot, PerNode<Vote>> fast_rounds_;  // the first vote of each acceptor
 };
 
-const RegisterCheck<OneVotePerBallot> one_vote_per_ballot_check({
-    .name = "one_vote_per_ballot",
-    .summary = "An acceptor accepts one value in a fast round.",
-    .source = "Lamport, VoteProof.tla, VInv1; Lamport, \"Fast Paxos\", 2006, 2.2.1, phase 2b",
-    .rank = 220,
-});
+// An acceptor accepts one value in a fast round (Lamport, VoteProof.tla, VInv1; Lamport, "Fast
+// Paxos", 2006, 2.2.1, phase 2b).
+const ExtendCheck<OneVotePerBallot> one_vote_per_ballot_check("one_value_per_ballot", "fast_paxos");
 
 }  // namespace
 }  // namespace ballast

@@ -56,8 +56,8 @@ void tell_correct_run(Claims& claims) {
 }
 
 TEST_CASE("a correct run violates no check of EPaxos") {
-  for (const char* property : {"nontriviality", "stability", "consistency", "execution_consistency",
-                               "ballot_monotonic", "committed_is_final"}) {
+  for (const char* property : {"validity", "integrity", "agreement", "execution_consistency",
+                               "promise_never_lowered", "committed_is_final"}) {
     Claims claims(property, trio);
     tell_correct_run(claims);
     CHECK(claims.accepted());
@@ -65,7 +65,7 @@ TEST_CASE("a correct run violates no check of EPaxos") {
 }
 
 TEST_CASE("nontriviality: a command that nobody proposed; a no-op is none") {
-  Claims claims("nontriviality", trio);
+  Claims claims("validity", trio);
   claims.state(n1, Proposed{{10}});
   claims.state(n2, committed(first, 10));
   claims.state(n2, committed(second, 0));
@@ -76,7 +76,7 @@ TEST_CASE("nontriviality: a command that nobody proposed; a no-op is none") {
 }
 
 TEST_CASE("stability: a replica commits something else, or accepts again, after a crash") {
-  Claims claims("stability", trio);
+  Claims claims("integrity", trio);
   const EventId before = claims.state(n1, committed(first, 10));
   claims.state(n2, accepted(first, 10));
   claims.crash(n1);
@@ -84,14 +84,14 @@ TEST_CASE("stability: a replica commits something else, or accepts again, after 
   CHECK(claims.accepted());
   const EventId after = claims.state(n1, accepted(first, 10, 5, later));
   CHECK(claims.violation().witnesses == std::vector{before, after});
-  Claims others("stability", trio);
+  Claims others("integrity", trio);
   others.state(n1, committed(first, 10));
   others.state(n1, committed(first, 10, 6));
   CHECK_FALSE(others.accepted());
 }
 
 TEST_CASE("consistency: two commands in an instance, or two sets of attributes") {
-  Claims claims("consistency", trio);
+  Claims claims("agreement", trio);
   claims.state(n1, committed(first, 10));
   claims.state(n2, committed(second, 20));
   claims.state(n3, committed(first, 10));
@@ -99,7 +99,7 @@ TEST_CASE("consistency: two commands in an instance, or two sets of attributes")
   claims.state(n2, committed(first, 0));
   CHECK(claims.violation().code == "commands_differ");
   CHECK(claims.figures() == "instance n1.1; n1: 10 at 0.001; n2: no-op at 0.004");
-  Claims attributes("consistency", trio);
+  Claims attributes("agreement", trio);
   attributes.state(n1, committed(first, 10, 5));
   attributes.state(n2, committed(first, 10, 6));
   CHECK_FALSE(attributes.accepted());
@@ -146,7 +146,7 @@ TEST_CASE("execution consistency: an executed command is uncommitted, or committ
 }
 
 TEST_CASE("ballot monotonic: a replica goes back to a lower ballot, for one instance") {
-  Claims claims("ballot_monotonic", trio);
+  Claims claims("promise_never_lowered", trio);
   claims.state(n1, BallotJoined{first, latest});
   claims.state(n1, BallotJoined{second, later});
   claims.state(n2, BallotJoined{first, later});
@@ -175,12 +175,12 @@ TEST_CASE(
 }
 
 TEST_CASE_FIXTURE(Sentences, "a violation of EPaxos gives each figure its role") {
-  violate("consistency", {{n1, committed(first, 10)}, {n2, committed(first, 0)}});
+  violate("agreement", {{n1, committed(first, 10)}, {n2, committed(first, 0)}});
   const Steps one_executed{
       {n1, committed(first, 10)}, {n1, committed(second, 20)}, {n1, changed(first, 10)}};
   violate("execution_consistency", one_executed, {{n1, read(second, 20)}, {n2, read(second, 20)}});
   violate("execution_consistency", one_executed, {{n2, changed(second, 20)}});
-  violate("ballot_monotonic",
+  violate("promise_never_lowered",
           {{n1, accepted(first, 10, 5, latest)}, {n1, accepted(first, 20, 5, later)}});
   check_golden("algorithms/consensus/epaxos_sentences", texts);
 }
