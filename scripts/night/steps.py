@@ -63,7 +63,7 @@ def build_preset(night, job, preset, target):
 
 
 def misses_goals(summary):
-    return "--profile" in summary["cells"][0]["arguments"] and any(
+    return "--profile" in summary["values"][0]["arguments"] and any(
         goal["open"] and goal["demanded"] and not goal["count"] for goal in summary["coverage"])
 
 

@@ -309,18 +309,18 @@ def read_sweep(path):
         values = {axis: row[axis] for axis in axes}
         own = [r for r in runs if all(r[axis] == value for axis, value in values.items())]
         series.append(Series(
-            label=label_of(values) or as_label(summary["cells"][0]["scenario"]),
+            label=label_of(values) or as_label(summary["values"][0]["scenario"]),
             latency=histogram(by_cell["latency"].get(row["cell"], [])),
             elections=histogram(by_cell["elections"].get(row["cell"], [])),
             sent=sum(int(r["sent"]) for r in own), decisions=sum(int(r["decisions"]) for r in own),
             ok=sum(int(r["ok"]) for r in own), runs=own, cell=row, values=values,
-            scenario=as_label(summary["cells"][int(row["cell"]) - 1]["scenario"]),
+            scenario=as_label(summary["values"][int(row["cell"]) - 1]["scenario"]),
             meets_bounds=summary.get("missed", 0) > 0 and row.get("missed") == "0"
             and row["held"] == row["runs"],
             failed=share(row["failed_share"]), unfinished=share(row["open_share"]) or 0.0))
-        series[-1].add_metrics(summary["cells"][int(row["cell"]) - 1]["metrics"])
+        series[-1].add_metrics(summary["values"][int(row["cell"]) - 1])
     odd = sum(run["verdict"] != "held" for run in runs)
-    names = list(dict.fromkeys(as_label(cell["scenario"]) for cell in summary["cells"]))
+    names = list(dict.fromkeys(as_label(cell["scenario"]) for cell in summary["values"]))
     title = names[0] if len(names) == 1 else f"{len(names)} scenarios"
     return Results(path, title, "seeds " + summary["seeds"], series, axes, True,
                    warning=f"{odd} of {len(runs)} runs did not hold." if odd else "",
@@ -377,8 +377,9 @@ def read(path):
     if os.path.exists(os.path.join(path, "summary.json")):
         summary = read_json(os.path.join(path, "summary.json"))
         if "lines" in summary:
-            points = [Series("", [], [], metrics=metrics_of(point))
-                      for line in summary["lines"] for point in line["points"]]
+            for line in summary["lines"]:
+                line["points"] = [each for each in summary["values"] if each["of"] == line["label"]]
+            points = [Series("", [], [], metrics=metrics_of(each)) for each in summary["values"]]
             return Results(path, as_label(summary["scenario"]), "", points, [], curve=summary,
                            asked=summary["asked_metrics"])
         if "same_jobs" in summary:

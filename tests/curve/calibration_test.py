@@ -237,7 +237,7 @@ def judge(number, folder):
         held["interval"] = [line["capacity_low"] <= true_capacity <= line["capacity_high"]]
         held["close"] = [(within or 0) >= true_within * (1 - 2 * PRECISION)]
         held["band"] = [point["p99_ns"]["low"] <= system.p99(point["offered"]) * 1e9
-                        <= (point["p99_ns"]["high"] or math.inf) for point in line["points"]
+                        <= (point["p99_ns"]["high"] or math.inf) for point in told["values"]
                         if point["offered"] < true_capacity * (1 - PRECISION)
                         and not point["overloaded"]]
         # At twice the speed, everything happens as before, in half the time.

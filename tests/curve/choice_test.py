@@ -43,7 +43,7 @@ class Choice(simulator.Case):
         self.assertEqual(told["confirmation"]["seeds"], "21..80")
         again = self.command_json("sweep s.json --profile none --seeds 21..80 --out again "
                                   "--set policy=least_loaded", 0)
-        self.assertEqual(told["confirmation"]["mean_ns"], again["cells"][0]["metrics"]["mean_ns"])
+        self.assertEqual(told["confirmation"]["mean_ns"], again["values"][0]["mean_ns"])
         self.assertEqual([(each["metric"], each["better"][-11:]) for each in told["trade_offs"]],
                          [("messages_per_operation", "web.count=3")])
 

@@ -27,6 +27,9 @@ def one_server(**config):
 
 
 class Curve(simulator.Case):
+    def points(self, line):
+        return [each for each in self.summary()["values"] if each["of"] == line["label"]]
+
     def line_of(self, scenario, options=""):
         self.play(scenario, 0, verb="curve", options="--no-plot --no-bottleneck " + options)
         return self.summary()["lines"][0]
@@ -57,7 +60,7 @@ class Curve(simulator.Case):
         self.assertAlmostEqual(least["capacity"] / (200 + 50), 1, delta=0.07)
         for line in turns, least:
             self.assertLess(line["within_objective"], line["capacity"])
-            self.assertTrue(line["points"][-1]["overloaded"])
+            self.assertTrue(self.points(line)[-1]["overloaded"])
         rows = list(csv.DictReader((self.folder / "out/curve.csv").read_text().splitlines()))
         self.assertEqual({row["p99_ns"] for row in rows if row["overloaded"] == "true"}, {""})
         self.assertIn("plots/curve.svg", (self.folder / "out/report.html").read_text())
@@ -100,7 +103,7 @@ class Curve(simulator.Case):
             self.play(queue, 0, verb="curve",
                       options=f"--no-plot --no-bottleneck --precision {precision}")
             line, = self.summary()["lines"]
-            invoked = [point["invoked"] for point in line["points"] if not point["overloaded"]]
+            invoked = [point["invoked"] for point in self.points(line) if not point["overloaded"]]
             requests.append(sum(invoked))
         self.assertGreater(requests[0], 1.5 * requests[1])
         self.assertLessEqual(4 * invoked[0], invoked[-1])
@@ -110,7 +113,7 @@ class Curve(simulator.Case):
     def test_the_confirmed_load_is_a_point_of_the_picture(self):
         self.curve(ENDPOINTS, "--no-bottleneck --objective p99=300ms")
         line, = self.summary()["lines"]
-        point, = (each for each in line["points"] if each["offered"] == line["within_objective"])
+        point, = (each for each in self.points(line) if each["offered"] == line["within_objective"])
         self.assertEqual(point["p99_ns"], line["confirmation"]["p99_ns"])
         self.assertLessEqual(point["p99_ns"]["high"], 300e6)
         self.assertGreaterEqual(point["p99_ns"]["runs"], 12)
@@ -125,7 +128,7 @@ class Curve(simulator.Case):
     def test_long_timeouts_do_not_prolong_an_overload(self):
         self.curve(ENDPOINTS, "--no-bottleneck --set workload.timeout=1d "
                               "--set balancer.config.timeout=1d")
-        last = self.summary()["lines"][0]["points"][-1]
+        last = self.summary()["values"][-1]
         self.assertTrue(last["overloaded"])
         self.assertLessEqual(last["invoked"], 2 * 3000)
 
@@ -136,7 +139,7 @@ class Curve(simulator.Case):
         require_note(self.summary(), "retry_storm")
         # The median is far below its bound until the collapse, so only the headroom limits it.
         line, = self.summary()["lines"]
-        heaviest = max(each["offered"] for each in line["points"] if not each["overloaded"])
+        heaviest = max(each["offered"] for each in self.points(line) if not each["overloaded"])
         self.assertTrue(0.7 * heaviest < line["within_objective"] <= 0.9 * heaviest)
         self.curve(storm, "--no-bottleneck --set workload.attempts=1")
         self.assertNotIn("retry_storm", [each["code"] for each in self.summary()["notes"]])
@@ -179,10 +182,10 @@ class Curve(simulator.Case):
     def test_given_loads_and_closed_loops(self):
         self.curve(RAFT, "--load 300/s,100", ">= ")
         self.assertFalse(self.summary()["lines"][0]["saturated"])
-        points = self.summary()["lines"][0]["points"]
+        points = self.summary()["values"]
         self.assertEqual([point["offered"] for point in points], [100, 300])
         self.curve(RAFT, "--clients 1,7 --set workload.clients=3")
-        for point in self.summary()["lines"][0]["points"]:
+        for point in self.summary()["values"]:
             inside = point["throughput"]["value"] * point["mean_ns"]["value"] / 1e9
             self.assertAlmostEqual(inside, point["clients"], delta=0.1)
 
@@ -212,7 +215,7 @@ class Curve(simulator.Case):
         self.refused(RAFT, "--load 500/s", "conflict", "--requests", code=64, faults=crash)
         self.play(RAFT, 0, verb="curve", faults=crash, duration="5s",
                   options="--load 500/s --no-plot")
-        self.assertGreater(self.summary()["lines"][0]["points"][0]["p99_ns"]["value"], 100e6)
+        self.assertGreater(self.summary()["values"][0]["p99_ns"]["value"], 100e6)
 
     def test_what_has_no_curve_is_refused_with_a_remedy(self):
         self.refused(RAFT, "", "unsupported", '"cpu"', '"etcd"')
@@ -315,7 +318,7 @@ class Fit(simulator.Case):
         self.play(scenario, 0, verb="curve", options="--no-plot --clients 1,40 --seeds 1 "
                                                      "--requests 1000")
         rows = ["clients,mean"] + [f"{point['clients']},{round(point['mean_ns']['value'])}ns"
-                                   for point in self.summary()["lines"][0]["points"]]
+                                   for point in self.summary()["values"]]
         told = json.loads(self.fit(scenario, rows, "--json --free config.step,running_request "
                                    "--set config.step=5ms --set running_request=50us"))
         step, running = (each["value"] for each in told["settings"])

@@ -199,7 +199,7 @@ class Plots(simulator.Case):
         drawn = (self.folder / "curve/plots/curve.svg").read_text(encoding="utf-8")
         for words in "p50", "p99", "least_loaded", "95 %":
             self.assertIn(words, drawn)
-        summary = json.loads((self.folder / "curve/summary.json").read_text())
+        summary = data.read(self.folder / "curve").curve
         points = summary["lines"][0]["points"]
         self.assertTrue(any(point["overloaded"] for point in points))
         _, panel = style.figure()

@@ -57,7 +57,8 @@ def test_equal_systems_seldom_get_a_winner_and_intervals_cover(name):
         json.dumps(SYSTEMS[name] | {"duration": "8s", "faults": [{"at": "4s", "crash": 2}]}))
     starts = range(everyday.FIRST, everyday.FIRST + TRIALS * SEEDS, SEEDS)
     other_seeds = f"{starts.stop}..{starts.stop + 2 * TRIALS * SEEDS}"
-    truth = ask("sweep", "s.json", "--seeds", other_seeds)["cells"][0]["metrics"]
+    truth = ask("sweep", "s.json", "--seeds", other_seeds)["values"][0]
+    truth = {key: each for key, each in truth.items() if isinstance(each, dict) and "unit" in each}
     winners, covered = 0, collections.defaultdict(list)
     for start in starts:
         compared = ask("compare", "s.json", "--vary", "faults.0.crash=2,3",
@@ -91,7 +92,7 @@ def test_a_grid_of_equal_cells_seldom_has_a_winner_and_its_choice_is_not_flatter
     starts = range(everyday.FIRST, everyday.FIRST + trials * seeds_of_trial, seeds_of_trial)
     other_seeds = f"{starts.stop}..{starts.stop + 2 * TRIALS * SEEDS}"
     key = metric + "_ns"
-    truth = ask("sweep", "s.json", "--seeds", other_seeds)["cells"][0]["metrics"][key]["value"]
+    truth = ask("sweep", "s.json", "--seeds", other_seeds)["values"][0][key]["value"]
     winners, covered, first_values, fresh_values = 0, [], [], []
     for start in starts:
         told = ask("compare", "s.json", *EQUAL_CELLS, "--metrics", metric,

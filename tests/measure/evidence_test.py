@@ -195,7 +195,7 @@ class LostWrites(Case):
 
     def test_a_sweep_is_inconclusive_and_marks_the_limit(self):
         self.sweep(RAFT, 3, 2, options="--profile none", expect={"lost_writes": 0})
-        self.assertEqual(self.summary()["cells"][0]["metrics"]["lost_writes"]["limited_runs"], 3)
+        self.assertEqual(self.summary()["values"][0]["lost_writes"]["limited_runs"], 3)
 
 
 @pytest.mark.needs("detection", "locks", "observability")
@@ -263,7 +263,7 @@ class FiguresOfTables(Case):
     def test_every_command_measures_them_on_demand(self):
         self.sweep(TIERS, 2, 3, options="--profile none", expect={"db.amplification": "<1.2"})
         self.sweep(TIERS, 2, 0, options="--profile none --metrics db.p99")
-        self.assertEqual(self.summary()["cells"][0]["metrics"]["db.p99_ns"]["runs"], 2)
+        self.assertEqual(self.summary()["values"][0]["db.p99_ns"]["runs"], 2)
         answer = self.compare(TIERS, "--vary per_try_timeout=20ms,500ms --metrics amplification")
         self.assertEqual(answer["winner"], "500ms")
 

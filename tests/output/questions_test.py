@@ -221,7 +221,7 @@ class Outages(Case):
 
     def test_deletes_that_find_nothing_lose_no_writes(self):
         told = self.ask(store("quorum_store", 3), "--seeds 1..10 --profile none", "sweep")
-        self.assertEqual(told["cells"][0]["metrics"]["lost_writes"]["value"], 0)
+        self.assertEqual(told["values"][0]["lost_writes"]["value"], 0)
 
     def test_an_earlier_long_wait_does_not_hide_that_the_service_is_down(self):
         scenario = pool({"app": (1, "1ms")}, 100, probe_interval="0s", timeout="9s")
@@ -519,8 +519,9 @@ class Bottlenecks(Case):
 
     def test_a_fault_that_always_costs_requests_leaves_a_curve(self):
         scenario = pool({"app": (5, "10ms")}, 100, probe_failures=1_000_000, timeout="1s")
-        line, = self.ask(scenario, "--no-plot --seeds 1", "curve", duration="30s",
-                         faults=[{"at": "0s", "crash": 2}])["lines"]
+        told = self.ask(scenario, "--no-plot --seeds 1", "curve", duration="30s",
+                        faults=[{"at": "0s", "crash": 2}])
+        line, = told["lines"]
         self.assertAlmostEqual(line["cost_of_faults"], 1 / 5, delta=0.02)
         self.assertAlmostEqual(line["capacity"], 4 * 100, delta=40)
-        self.assertGreater(len(line["points"]), 8)
+        self.assertGreater(len(told["values"]), 8)

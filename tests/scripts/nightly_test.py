@@ -117,7 +117,7 @@ class Scripts(NightCase):
 
     def test_an_inconclusive_sweep_fails_its_step(self):
         summary = ('{"runs": 9, "inconclusive": 1, "starved": 0, "diverged": 0, '
-                   '"cells": [{"arguments": ""}]}')
+                   '"values": [{"arguments": ""}]}')
         write = f'''while [ "$1" != --out ]; do shift; done; mkdir "$2"
                     echo '{summary}' >"$2/summary.json"; case $2 in *chubby) exit 2; esac'''
         done = self.script("nightly", write, "--for", "1h", "sweeps")

@@ -85,7 +85,7 @@ class Frontier(Case):
         found = json.loads(shown)
         low, high = (float(found[key].removesuffix("ms")) for key in ("holds_at", "breaks_at"))
         self.assertLessEqual(high - low, 1.0)
-        by_value = {each["value"]: each for each in found["probes"]}
+        by_value = {each["of"]: each for each in found["values"]}
         self.assertEqual(by_value[found["holds_at"]]["violated"], 0)
         self.assertGreater(by_value[found["breaks_at"]]["violated"], 0)
         self.assertIn("leader_completeness", by_value[found["breaks_at"]]["properties"])
@@ -108,7 +108,7 @@ class Frontier(Case):
             found = self.capacity("nodes.endpoint.count=1:9", "mean<=1h", bound)
             self.assertEqual((found["holds_at"], found["breaks_at"]),
                              (str(fewest), str(fewest - 1)))
-            self.assertAlmostEqual(found["probes"][-1]["probability_high"], 1 - 0.05 ** 0.5, 5)
+            self.assertAlmostEqual(found["values"][-1]["probability_high"], 1 - 0.05 ** 0.5, 5)
 
     def test_the_highest_load_that_meets_a_requirement(self):
         found = self.capacity("workload.arrivals.periodic=100/s:700/s", "p99<=11ms")
@@ -116,7 +116,7 @@ class Frontier(Case):
 
     def test_a_run_without_the_measure_misses_the_requirement(self):
         found = self.capacity("duration=1ns:2ns", "p99<=1s")
-        self.assertEqual([each["violated"] for each in found["probes"]], [2, 2])
+        self.assertEqual([each["violated"] for each in found["values"]], [2, 2])
 
     def test_all_mistakes_in_requirements_are_told_at_once(self):
         told = self.capacity("seed=1:2", "p99", "maen<=1s", "p99<=5", "failed<=99", code=64)
@@ -133,5 +133,5 @@ class Frontier(Case):
                              "1..2", "--until", "1s", "--json").stdout
         found = json.loads(shown)
         self.assertNotIn("breaks_at", found)
-        self.assertIn(("1.00%", 0), [(each["value"], each["violated"]) for each in found["probes"]])
+        self.assertIn(("1.00%", 0), [(each["of"], each["violated"]) for each in found["values"]])
         self.assertIn("1.00%", found["headline"])

@@ -130,7 +130,7 @@ class Grid(SweepCase):
     def test_a_cell_is_the_run_that_its_arguments_say(self):
         self.sweep(self.small, "--seeds", "3", "--vary", "nodes.server.count=3,5", "--out", "out")
         row = self.rows("out/runs.csv")[1]
-        cell = self.read("out/summary.json")["cells"][1]
+        cell = self.read("out/summary.json")["values"][1]
         run = self.ballast("run", cell["file"], "--seed", "3", *cell["arguments"].split(),
                            "--json").stdout
         self.assertEqual(json.loads(run)["fingerprint"], row["fingerprint"])

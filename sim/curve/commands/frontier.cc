@@ -111,7 +111,7 @@ std::string probability_text(const FrontierProbe& probe) {
 
 ResultTable probe_table(const Frontier& frontier, const Range& range,
                         const std::vector<Metric>& metrics) {
-  ResultTable table{"probes"};
+  ResultTable table{"values"};
   for (const auto& [value, each] : frontier.probes) {
     ResultRow properties;
     std::vector<std::string> broken;
@@ -123,7 +123,7 @@ ResultTable probe_table(const Frontier& frontier, const Range& range,
     const Interval interval = failure_probability(each.violated, each.runs);
     const Requests& requests = each.metrics.requests;
     ResultRow row{
-        {"value", "value", range.text(value)},
+        {"of", "value", range.text(value)},
         {"runs", "runs", each.runs},
         {"fresh_seeds", each.has_fresh_seeds},
         {"violated", "broken", each.violated},

@@ -299,7 +299,7 @@ std::vector<ResultRow> point_rows(const Curves& curves, std::size_t line) {
   std::vector<ResultRow> rows;
   for (const CurvePoint& point : points) {
     ResultRow row{
-        {"line", curves.labels[line]},
+        {"of", curves.labels[line]},
         {"offered", "offered", rate_cell(point.load.milli, to_text(point.load))},
         {"clients", point.load.clients == 0 ? ResultCell() : std::uint64_t{point.load.clients}},
         {"overloaded", "overloaded", point.is_overloaded()},
@@ -368,8 +368,7 @@ ResultTable line_table(const Curves& curves) {
          {"confirmation", confirmation_cell(curves, line)},
          {"bottleneck", "bottleneck", bottleneck_text(line)},
          {"gains", list_cell(gains)},
-         {"cost_of_faults", metric_cell(MetricUnit::share, line.cost_of_faults)},
-         {"points", list_cell(point_rows(curves, i))}});
+         {"cost_of_faults", metric_cell(MetricUnit::share, line.cost_of_faults)}});
     table.rows.push_back(std::move(row));
   }
   if (load > 0)
@@ -480,6 +479,7 @@ Result curve_result(const Curves& curves) {
   std::vector<std::string> shown;
   for (const Metric& metric : curves.options.shown) shown.push_back(metric.name);
   result.data = {
+      {"values", list_cell(point_table(curves).rows)},
       {"varied", curves.varied},
       {"asked_metrics", json_cell(to_json(shown))},
       {"precision", curves.options.requests > 0

@@ -45,11 +45,11 @@ function barChart(classes, title, rows) {
 }
 
 // Returns a column for each metric that the user has named, in the form of those in gridPanel().
-function askedColumns({ asked_metrics, cells }) {
+function askedColumns({ asked_metrics, values }) {
   const formats = { duration, share: percent };
   return asked_metrics.flatMap((name) => {
-    const key = [name, `${name}_ns`].find((each) => each in cells[0].metrics);
-    return key ? [[key, name, formats[cells[0].metrics[key].unit] ?? fourDigits, ""]] : [];
+    const key = [name, `${name}_ns`].find((each) => each in values[0]);
+    return key ? [[key, name, formats[values[0][key].unit] ?? fourDigits, ""]] : [];
   });
 }
 
@@ -118,12 +118,12 @@ function coveragePanel(coverage) {
 }
 
 export function sweepPanel({ sweep, grid, recoveries }) {
-  const names = [...new Set(sweep.cells.map((cell) => cell.scenario))];
+  const names = [...new Set(sweep.values.map((cell) => cell.scenario))];
   const cells = parseCsv(grid);
   const notes = [!sweep.complete && "The sweep is not complete.",
     sweep.runs < sweep.min_runs && `A verdict needs ${counted(sweep.min_runs, "run")}.`,
-    sweep.asked_metrics.some((name) => sweep.cells.some(({ metrics }) =>
-      (metrics[name] ?? metrics[`${name}_ns`])?.limited_runs > 0)) &&
+    sweep.asked_metrics.some((name) => sweep.values.some((row) =>
+      (row[name] ?? row[`${name}_ns`])?.limited_runs > 0)) &&
       "Some runs gave only a lower limit of a metric, so its values below may be too low.",
     sweep.diverged > 0 && `${counted(sweep.diverged, "run")} differed when repeated.`,
     ...sweep.reservations.map(({ message }) => `${message[0].toUpperCase()}${message.slice(1)}.`)];

@@ -19,7 +19,7 @@ namespace {
 constexpr std::size_t max_markdown_cells = 500;
 constexpr std::size_t max_markdown_metric_cells = 40;
 
-constexpr std::uint64_t sweep_summary_format = 3;
+constexpr std::uint64_t sweep_summary_format = 4;
 
 std::vector<ResultRow> failure_rows(const SweepResult& result) {
   std::vector<ResultRow> rows;
@@ -107,13 +107,15 @@ std::string sweep_json(const SweepResult& result) {
   const CellTotals& sum = result.sum();
   std::vector<ResultRow> cells;
   for (const SweepCell& cell : plan.cells) {
-    cells.push_back(
-        {{"file", cell.file},
-         {"scenario", cell.name},
-         {"arguments", replay_arguments(cell)},
-         {"digest", cell.digest},
-         {"expected", json_cell(to_json(cell.expect))},
-         {"metrics", object_cell(metric_columns(plan, result.totals().cells[cells.size()]))}});
+    ResultRow row{{"of", plan.is_single_scenario() ? cell.name : cell_label(plan, cell)},
+                  {"file", cell.file},
+                  {"scenario", cell.name},
+                  {"arguments", replay_arguments(cell)},
+                  {"digest", cell.digest},
+                  {"expected", json_cell(to_json(cell.expect))}};
+    std::ranges::move(metric_columns(plan, result.totals().cells[cells.size()]),
+                      std::back_inserter(row));
+    cells.push_back(std::move(row));
   }
   const ResultRow recovery{{"runs", sum.recoveries.count()},
                            {"p50", sum.recoveries.quantile({1, 2})},
@@ -154,7 +156,7 @@ std::string sweep_json(const SweepResult& result) {
                    {"outages", list_cell(outage_table(sum).rows)},
                    {"asked_metrics", json_cell(to_json(plan.asked_metrics))},
                    {"axis_names", json_cell(to_json(plan.axis_names))},
-                   {"cells", list_cell(cells)},
+                   {"values", list_cell(cells)},
                    {"coverage", json_cell(plan.reports_coverage() ? to_json(sum.goals) : "[]")},
                    {"assertions", json_cell(to_json(sum.tallies.assertions))},
                    {"commands", json_cell(to_json(sum.tallies.commands))},
