@@ -149,7 +149,8 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
       field(
           "policy", &BalancerConfig::policy,
           "The policy that picks an endpoint for each request: its name, or an object of its name "
-          "and its options. See \"ballast list policies\"."),
+          "and its options. See \"ballast list policies\".")
+          .for_example(R"({"least_request": {"choices": 2}})"),
       field("weights", &BalancerConfig::weights,
             "One weight for each endpoint, in node order; by default all are 1. Only weighted "
             "policies use them.")

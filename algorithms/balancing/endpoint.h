@@ -130,7 +130,8 @@ struct EndpointConfig : AlgorithmConfig {
   static constexpr std::string_view name = "endpoint";
   static constexpr auto fields = Fields{
       field("service", &EndpointConfig::service,
-            "The service time of a request at speed 1, without queueing."),
+            "The service time of a request at speed 1, without queueing.")
+          .for_example(R"({"exponential": "10ms"})"),
       field("speed", &EndpointConfig::speed,
             "How fast this endpoint works: at 2 every request takes half as long.")
           .limits_capacity()

@@ -26,6 +26,7 @@ struct FieldSpec {
   bool is_group_wide = false;
   bool is_capacity_limit = false;
   std::string_view topic = {};
+  std::string_view example = {};
 };
 
 // Describes a member of type T in struct S.
@@ -69,6 +70,13 @@ struct Field : FieldSpec {
   constexpr Field under(std::string_view heading) const {
     Field f = *this;
     f.topic = heading;
+    return f;
+  }
+  // Errors and editors show this JSON value. Without it they make one up from the type, which is
+  // valid too, but may teach little. A struct can have a static member `example` instead.
+  constexpr Field for_example(std::string_view json) const {
+    Field f = *this;
+    f.example = json;
     return f;
   }
 };

@@ -28,9 +28,11 @@ class SchemaWriter {
     w_.begin_object();
     if (!doc.empty()) w_.member("description", doc);
     if (!default_json.empty()) w_.key("default").raw(default_json);
+    if (!info.example.empty()) w_.key("examples").begin_array().raw(info.example).end_array();
     if (info.may_be_null) {
       TypeInfo held = info;
       held.may_be_null = false;
+      held.example = {};
       w_.key("anyOf").begin_array();
       schema(held);
       type_object("null");

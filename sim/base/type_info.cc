@@ -105,7 +105,8 @@ TypeInfo TypeInfo::named(TypeInfo body) {
     content = one_of({body, body.fields[0].type});
   }
   std::vector<TypeInfo> forms;
-  forms.push_back(object("", "", {FieldInfo::required(name, std::move(content), doc)}));
+  forms.push_back(object(
+      "", "", {FieldInfo::required(name, std::move(content), doc).for_example(body.example)}));
   if (bare) forms.push_back(word({name}));
   return one_of(std::move(forms));
 }
@@ -162,6 +163,7 @@ TypeInfo object_info(std::string_view name, std::string_view doc,
     f.topic = each.spec->topic;
     f.is_capacity_limit = each.spec->is_capacity_limit;
     f.type = each.describe(each.default_value, each.spec->limits);
+    if (!each.spec->example.empty()) f.type.example = each.spec->example;
     JsonWriter w(f.default_json);
     if (!f.is_required) each.write(w, each.default_value);
   }
@@ -177,7 +179,18 @@ TypeInfo variant_info(std::span<const DescribeFunction> alternatives) {
 
 FieldInfo named_member(const TypeInfo& body) {
   return FieldInfo::optional(body.name, TypeInfo::one_of({body, body.fields.front().type}),
-                             body.doc);
+                             body.doc)
+      .for_example(body.example);
+}
+
+FieldInfo FieldInfo::under(std::string_view heading) && {
+  topic = heading;
+  return std::move(*this);
+}
+
+FieldInfo FieldInfo::for_example(std::string_view json) && {
+  type.example = json;
+  return std::move(*this);
 }
 
 TypeInfo integer_info(const IntegerBounds& bounds) {

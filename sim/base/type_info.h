@@ -53,6 +53,7 @@ struct TypeInfo {
   std::string min = {};         // bounds as they are written in JSON ("1ms", "5"); empty for none
   std::string max = {};
   bool may_be_null = false;
+  std::string_view example = {};  // see Field::for_example()
   std::vector<std::string> words = {};
   // Replaces `words` if they come from a registry, which may still grow before main() runs.
   const std::vector<std::string_view>* registered_words = nullptr;
@@ -93,6 +94,9 @@ struct FieldInfo {
   std::string chosen_by = {};
   bool is_capacity_limit = false;  // see Field::limits_capacity()
   std::string_view topic = {};     // see Field::under()
+
+  FieldInfo under(std::string_view heading) &&;
+  FieldInfo for_example(std::string_view json) &&;
 
   static FieldInfo required(std::string_view name, TypeInfo type, std::string_view doc);
   static FieldInfo optional(std::string_view name, TypeInfo type, std::string_view doc,
@@ -174,10 +178,15 @@ TypeInfo object_info([[maybe_unused]] const T& defaults,
   std::string_view doc;
   if constexpr (requires { T::name; }) name = T::name;
   if constexpr (requires { T::doc; }) doc = T::doc;
-  return object_info(
+  TypeInfo info = object_info(
       name, doc,
       {FieldToDescribe{&(list.At::value), &(defaults.*member_at<T, At>),
                        &write_erased<typename At::Type>, &describe_erased<typename At::Type>}...});
+  if constexpr (requires {
+                  { T::example } -> std::same_as<const std::string_view&>;
+                })
+    info.example = T::example;
+  return info;
 }
 template <Described T>
 TypeInfo make_type_info(Type<T>, const Limits&) {

@@ -18,8 +18,11 @@ struct Partition {
   static constexpr std::string_view doc =
       "Splits the network: nodes of different groups cannot reach each other. Nodes in no group "
       "keep all their links.";
-  static constexpr auto fields = Fields{
-      field("groups", &Partition::groups, "Two or more groups of nodes; no node twice.").needed()};
+  static constexpr std::string_view example = "[[1, 2], [3, 4, 5]]";
+  static constexpr auto fields =
+      Fields{field("groups", &Partition::groups, "Two or more groups of nodes; no node twice.")
+                 .for_example(example)
+                 .needed()};
 };
 
 struct Isolate {
@@ -77,7 +80,9 @@ struct Flap {
       "A flapping link: cut in both directions for `down`, then working for `up`, repeatedly until "
       "the fault ends.";
   static constexpr auto fields =
-      Fields{field("between", &Flap::between, "The two ends, each one or more nodes.").needed(),
+      Fields{field("between", &Flap::between, "The two ends, each one or more nodes.")
+                 .for_example("[[1, 2], [3]]")
+                 .needed(),
              field("down", &Flap::down, "How long the link is cut each time.").at_least(1),
              field("up", &Flap::up, "How long the link works each time.").at_least(1)};
 };

@@ -319,6 +319,8 @@ struct Administer {
       "An operator's action: each node handles an administrative command, as if a client had sent "
       "it. The response is discarded, and a node that is not the leader does not forward the "
       "command. Has no duration.";
+  static constexpr std::string_view example =
+      R"({"nodes": "leader", "command": "remove", "node": 3})";
   static constexpr auto fields =
       Fields{field("nodes", &Administer::nodes, "The nodes that receive the command.").needed(),
              field("command", &Administer::command, "The command."),

@@ -32,6 +32,7 @@ struct CpuSpec {
   static constexpr std::string_view doc =
       "The CPU of each server. Messages and timers wait in one queue. A step occupies a core "
       "for the sum of its costs, and its records and messages leave when it ends.";
+  static constexpr std::string_view example = R"({"receive": "20us"})";
   static constexpr auto fields = Fields{
       field("receive", &CpuSpec::receive, "The cost of each message from another node."),
       field("send", &CpuSpec::send, "The cost of each message to another node."),
@@ -90,8 +91,10 @@ struct DiskSpec {
       "Each node has a journal. A step's records become durable with a flush, and flushes run one "
       "at a time. Until then the step's messages wait, and a crash loses both records and "
       "messages.";
+  static constexpr std::string_view example = R"({"flush": "2ms"})";
   static constexpr auto fields = Fields{
-      field("flush", &DiskSpec::flush, "How long a flush takes; 0s flushes at once."),
+      field("flush", &DiskSpec::flush, "How long a flush takes; 0s flushes at once.")
+          .for_example(R"("2ms")"),
       field("bandwidth", &DiskSpec::bandwidth,
             "Adds the time for the bytes of its records to each flush; null adds none."),
       field("group_commit", &DiskSpec::group_commit,

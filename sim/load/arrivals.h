@@ -55,8 +55,12 @@ struct RateCurve {
   static constexpr std::string_view doc =
       "A Poisson process whose rate is interpolated linearly between points; two points at the "
       "same time make a step. The rate is constant before the first point and after the last.";
+  static constexpr std::string_view example =
+      R"([{"at": "0s", "rate": "10/s"}, {"at": "5s", "rate": "90/s"}])";
   static constexpr auto fields = Fields{
-      field("points", &RateCurve::points, "The points, in time order.").needed(),
+      field("points", &RateCurve::points, "The points, in time order.")
+          .for_example(example)
+          .needed(),
       field("repeat", &RateCurve::repeat, "Whether the curve starts again after its last point.")};
   std::string problem() const;
 };

@@ -56,6 +56,7 @@ struct Closed {
   static constexpr std::string_view doc =
       "A closed loop: each session sends a request, waits for the answer and a think time, and "
       "repeats.";
+  static constexpr std::string_view example = R"({"think": "10ms"})";
   static constexpr auto fields = Fields{
       field("sessions", &Closed::sessions, "Sessions of each client.").at_least(1).at_most(10'000),
       field("think", &Closed::think, "Time from an answer to the next request."),
@@ -235,6 +236,7 @@ struct Workload {
   // Returns why the options are invalid, or an empty string if they are valid.
   std::string problem() const;
   static constexpr std::string_view name = "workload";
+  static constexpr std::string_view example = R"({"clients": 3, "arrivals": {"poisson": "50/s"}})";
   static constexpr auto fields = Fields{
       field("clients", &Workload::clients, "The number of clients, named c1, c2 and so on.")
           .at_least(1)
@@ -242,16 +244,19 @@ struct Workload {
       field(
           "target", &Workload::target,
           "The group of nodes that receives the requests; by default the scenario's first group."),
-      field("arrivals", &Workload::arrivals, "The arrival process of requests."),
+      field("arrivals", &Workload::arrivals, "The arrival process of requests.")
+          .for_example(R"({"poisson": "50/s"})"),
       field("load", &Workload::load,
             "The offered load as a share of the endpoints' capacity, such as \"90%\". Replaces the "
             "arrival rate when the scenario is read; ballast validate shows the result.")
           .at_most(1'000'000),
       field("operations", &Workload::operations,
             "The relative weights of the operations; by default equal for those that the target "
-            "serves. Any further key is a custom operation of the target, such as \"transfer\"."),
+            "serves. Any further key is a custom operation of the target, such as \"transfer\".")
+          .for_example(R"({"read": 9, "write": 1})"),
       field("script", &Workload::script,
-            "An explicit list of operations, instead of arrivals, operations, start and stop."),
+            "An explicit list of operations, instead of arrivals, operations, start and stop.")
+          .for_example(R"([{"at": "1s", "read": 0}])"),
       field("spread_reads", &Workload::spread_reads,
             "Whether reads go to all servers round-robin instead of to the server that answered "
             "last. For algorithms with follower reads."),
@@ -271,12 +276,15 @@ struct Workload {
             "the other. Random requests pause meanwhile."),
       field("keys", &Workload::keys,
             "How many keys there are; by default as many as a recording needs.")
+          .for_example("1000")
           .at_least(1)
           .at_most(max_keys),
-      field("popularity", &Workload::popularity, "How often each key is chosen."),
+      field("popularity", &Workload::popularity, "How often each key is chosen.")
+          .for_example(R"({"zipf": 0.99})"),
       field("value_size", &Workload::value_size,
             "The bytes of each value that is written, read, proposed or queued, and of each job. "
             "They count in cpu.per_byte and in the bandwidths of NICs, disks and links.")
+          .for_example("1024")
           .at_most(1'000'000'000),
       field("fan_out", &Workload::fan_out,
             "The number of parallel requests per job (operation work), each of a random size. The "

@@ -18,56 +18,6 @@ namespace {
 
 using Shape = TypeInfo::Kind;
 
-// Other examples follow from the types. These would be valid too, but would teach little.
-struct WrittenExample {
-  std::string_view path;  // with NAME for a name of the author's, and [] for an index
-  std::string_view text;
-};
-constexpr std::string_view nodes_example =
-    R"("nodes": {"server": {"count": 5, "algorithm": "raft"}})";
-constexpr std::array written_examples{
-    WrittenExample{"nodes", nodes_example},
-    WrittenExample{"nodes.NAME", nodes_example},
-    WrittenExample{"nodes.NAME.members", R"("members": ["server"])"},
-    WrittenExample{"nodes.NAME.variants", R"("variants": [{"nodes": 1, "config": {}}])"},
-    WrittenExample{"nodes.NAME.variants[]", R"({"nodes": 1, "config": {}})"},
-    WrittenExample{"network.links", R"("links": [{"from": 1, "to": 2, "latency": "50ms"}])"},
-    WrittenExample{"network.latency", R"("latency": {"uniform": ["1ms", "5ms"]})"},
-    WrittenExample{"nodes.NAME.config.service", R"("service": {"exponential": "10ms"})"},
-    WrittenExample{"disk.flush", R"("flush": "2ms")"},
-    WrittenExample{"nodes.NAME.disk.flush", R"("flush": "2ms")"},
-    WrittenExample{"workload.arrivals", R"("arrivals": {"poisson": "50/s"})"},
-    WrittenExample{"workload.keys", R"("keys": 1000, "popularity": {"zipf": 0.99})"},
-    WrittenExample{"workload.value_size", R"("value_size": 1024)"},
-    WrittenExample{"workload.arrivals.closed", R"("closed": {"think": "10ms"})"},
-    WrittenExample{"workload.arrivals.curve",
-                   R"("curve": [{"at": "0s", "rate": "10/s"}, {"at": "5s", "rate": "90/s"}])"},
-    WrittenExample{"workload.arrivals.curve.points",
-                   R"("points": [{"at": "0s", "rate": "10/s"}, {"at": "5s", "rate": "90/s"}])"},
-    WrittenExample{"nodes.NAME.config.policy", R"("policy": {"least_request": {"choices": 2}})"},
-    WrittenExample{"workload.popularity", R"("popularity": {"zipf": 0.99})"},
-    WrittenExample{"faults[].partition", R"("partition": [[1, 2], [3, 4, 5]])"},
-    WrittenExample{"faults[].administer",
-                   R"("administer": {"nodes": "leader", "command": "remove", "node": 3})"},
-    WrittenExample{"cpu", R"("cpu": {"receive": "20us"})"},
-    WrittenExample{"disk", R"("disk": {"flush": "2ms"})"},
-    WrittenExample{"network", R"("network": {"latency": "5ms", "loss": "1%"})"},
-    WrittenExample{"network.zones", R"("zones": [{"name": "east", "nodes": [1, 2, "client"]}])"},
-    WrittenExample{"network.zones[]", R"({"name": "east", "nodes": [1, 2]})"},
-    WrittenExample{"network.zone_latency",
-                   R"("zone_latency": [{"between": ["east", "west"], "latency": "35ms"}])"},
-    WrittenExample{"network.zone_latency[]", R"({"between": ["east", "west"], "latency": "35ms"})"},
-    WrittenExample{"workload.script", R"("script": [{"at": "1s", "read": 0}])"},
-    WrittenExample{"workload.script[]", R"({"at": "1s", "read": 0})"},
-    WrittenExample{"workload", R"("workload": {"clients": 3, "arrivals": {"poisson": "50/s"}})"},
-    WrittenExample{"workload.operations", R"("operations": {"read": 9, "write": 1})"},
-    WrittenExample{"faults", R"("faults": [{"at": "3s", "crash": "leader", "for": "2s"}])"},
-    WrittenExample{"faults[]", R"({"at": "3s", "crash": "leader", "for": "2s"})"},
-    WrittenExample{"faults[].partition.groups", R"("partition": [[1, 2], [3, 4, 5]])"},
-    WrittenExample{"faults[].flap.between", R"("between": [[1, 2], [3]])"},
-    WrittenExample{"check", R"("check": ["agreement", "liveness"])"},
-    WrittenExample{"expect", R"("expect": {"verdict": "held"})"}};
-
 const TypeInfo& scenario_format() {
   static const TypeInfo format = scenario_info();
   return format;
@@ -134,9 +84,10 @@ std::string example_of(const TypeInfo& type) {
 struct FormatPlace {
   const TypeInfo* type = nullptr;  // null if the format has no such place
   const Value* value = nullptr;
-  std::string pattern = {};          // as in WrittenExample
+  std::string pattern = {};          // with NAME for a name of the author's, and [] for an index
   std::string path = {};             // as in a Reader
   const FieldInfo* field = nullptr;  // null for an element of a list or a map
+  std::string written_example = {};  // see Field::for_example()
 };
 
 const Value* member_at_place(const FormatPlace& place, std::string_view key) {
@@ -163,18 +114,34 @@ FormatPlace step_into(const FormatPlace& place, const std::string& step) {
     std::size_t index = 0;
     std::from_chars(step.data() + 1, step.data() + step.size(), index);
     const bool exists = place.value != nullptr && index < place.value->children.size();
-    return {&type.parts[0], exists ? &place.value->children[index] : nullptr, place.pattern + "[]",
-            place.path + step};
+    // The example of a list of objects also shows its elements.
+    const std::string_view first =
+        type.example.starts_with("[{")
+            ? type.example.substr(1, std::min(type.example.find("}, {"), type.example.size() - 2))
+            : "";
+    return {&type.parts[0],
+            exists ? &place.value->children[index] : nullptr,
+            place.pattern + "[]",
+            place.path + step,
+            nullptr,
+            std::string(first)};
   }
   const Value* value = member_at_place(place, step);
   const std::string path = joined({place.path, step}, ".");
-  if (type.kind == Shape::map) return {&type.parts[0], value, place.pattern + ".NAME", path};
+  if (type.kind == Shape::map)
+    return {&type.parts[0], value, place.pattern + ".NAME", path, nullptr, place.written_example};
   for (const FieldInfo& field : type.fields) {
     if (field.name != step) continue;
     const TypeInfo* inner = field.chosen_by.empty()
                                 ? &field.type
                                 : chosen_type(field, member_at_place(place, field.chosen_by));
-    return {inner, value, joined({place.pattern, step}, "."), path, &field};
+    return {
+        inner,
+        value,
+        joined({place.pattern, step}, "."),
+        path,
+        &field,
+        field.type.example.empty() ? "" : formatted("{}: {}", in_quotes(step), field.type.example)};
   }
   if (type.kind != Shape::one_of) return {};
   for (const TypeInfo& part : type.parts) {
@@ -196,9 +163,7 @@ FormatPlace place_at(const Value& document, std::string_view path) {
 }
 
 std::string example_at(const FormatPlace& place) {
-  for (const WrittenExample& each : written_examples) {
-    if (each.path == place.pattern) return std::string(each.text);
-  }
+  if (!place.written_example.empty()) return place.written_example;
   std::string example = example_of(*place.type);
   // The types do not tell which texts are valid, or how many elements a list needs.
   if (example.find("NAME") != std::string::npos || place.type->kind == Shape::list) return {};
@@ -549,10 +514,9 @@ void explain_conversion(const FormatPlace& here, std::string_view key, Problem& 
 std::string ScenarioHints::example(std::string_view path) const {
   const FormatPlace place = place_at(document_, path);
   if (place.type == nullptr) return {};
-  const bool is_written =
-      std::ranges::count(written_examples, place.pattern, &WrittenExample::path) > 0;
-  if (is_written || is_compound(*place.type)) return example_at(place);
   const FormatPlace parent = place_at(document_, path.substr(0, path.rfind('.')));
+  if (is_shortened(parent) && !parent.written_example.empty()) return parent.written_example;
+  if (!place.written_example.empty() || is_compound(*place.type)) return example_at(place);
   return is_shortened(parent) ? example_at(parent) : "";
 }
 

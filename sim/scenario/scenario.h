@@ -141,8 +141,10 @@ struct NetworkSpec {
   static constexpr std::string_view doc =
       "Directed links between all nodes. Precedence, highest first: `links`, the topology's edges, "
       "`zone_latency`, the general settings.";
+  static constexpr std::string_view example = R"({"latency": "5ms", "loss": "1%"})";
   static constexpr auto fields = Fields{
-      field("latency", &NetworkSpec::latency, "How long a message takes, one way."),
+      field("latency", &NetworkSpec::latency, "How long a message takes, one way.")
+          .for_example(R"({"uniform": ["1ms", "5ms"]})"),
       field("loss", &NetworkSpec::loss, "The share of messages that are lost."),
       field("duplicate", &NetworkSpec::duplicate, "The share of messages that arrive twice."),
       field(
@@ -163,12 +165,15 @@ struct NetworkSpec {
       field("convergence", &NetworkSpec::convergence,
             "How long the routes of a topology take to avoid a cut link, and to use a healed one "
             "again; null for routes that never change."),
-      field("zones", &NetworkSpec::zones, "Groups of nodes at the same location."),
+      field("zones", &NetworkSpec::zones, "Groups of nodes at the same location.")
+          .for_example(R"([{"name": "east", "nodes": [1, 2, "client"]}])"),
       field("round_trips", &NetworkSpec::round_trips,
             "A CSV file with a matrix of round-trip times between zones, or the preset \"aws\". "
             "Each pair of zones without a `zone_latency` gets half its round trip."),
-      field("zone_latency", &NetworkSpec::zone_latency, "Delays between and within zones."),
-      field("links", &NetworkSpec::links, "Links with their own settings."),
+      field("zone_latency", &NetworkSpec::zone_latency, "Delays between and within zones.")
+          .for_example(R"([{"between": ["east", "west"], "latency": "35ms"}])"),
+      field("links", &NetworkSpec::links, "Links with their own settings.")
+          .for_example(R"([{"from": 1, "to": 2, "latency": "50ms"}])"),
       field("messages", &NetworkSpec::messages,
             "Overrides for the random fates of single messages.")};
   // Whether any link may have this transport.
@@ -211,6 +216,7 @@ struct ExpectSpec {
       "The expected result of the scenario. Any further key names a metric and bounds it, as in "
       "\"lost_writes\": 0 or \"p99\": \"<50ms\". A run that misses a bound ends with exit code 3. "
       "Bounds are not judged under random faults.";
+  static constexpr std::string_view example = R"({"verdict": "held"})";
   static constexpr auto fields =
       Fields{field("verdict", &ExpectSpec::verdict, "The verdict that a run should have."),
              field("property", &ExpectSpec::property,

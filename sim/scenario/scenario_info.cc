@@ -47,10 +47,12 @@ TypeInfo group_info() {
            "The algorithm that the nodes run; required without `program` or `server`."),
        config,
        FieldInfo::optional("variants", TypeInfo::list_of(variant),
-                           "Nodes of the group with options of their own."),
+                           "Nodes of the group with options of their own.")
+           .for_example(R"([{"nodes": 1, "config": {}}])"),
        FieldInfo::optional(
            "members", type_info<std::vector<std::string>>(),
-           "The groups that form these nodes' member list; by default their own group."),
+           "The groups that form these nodes' member list; by default their own group.")
+           .for_example(R"(["server"])"),
        FieldInfo::optional(
            "spared", type_info<bool>(),
            "Whether random faults spare the processes, disks and clocks of these nodes, as for an "
@@ -140,7 +142,8 @@ TypeInfo scenario_info() {
                   "The order of events at one instant: as they were scheduled, or shuffled by the "
                   "seed."),
        FieldInfo::required("nodes", TypeInfo::map_of(group_info()),
-                           "Groups of nodes by name. Nodes are numbered consecutively, from 1."),
+                           "Groups of nodes by name. Nodes are numbered consecutively, from 1.")
+           .for_example(R"({"server": {"count": 5, "algorithm": "raft"}})"),
        FieldInfo::optional(
            "failure_detector", detector_info(),
            "A failure detector that every server runs beside its algorithm, like Consul's agent. "
@@ -157,7 +160,8 @@ TypeInfo scenario_info() {
        FieldInfo::optional(
            "workload", type_info<Workload>(),
            "The clients and their requests. Without a workload there are no clients."),
-       FieldInfo::optional("faults", type_info<std::vector<Fault>>(), "The fault schedule."),
+       FieldInfo::optional("faults", type_info<std::vector<Fault>>(), "The fault schedule.")
+           .for_example(R"([{"at": "3s", "crash": "leader", "for": "2s"}])"),
        field_info("has_random_faults", usual.has_random_faults,
                   "Marks a scenario to which a profile has added faults. Objectives for the "
                   "scenario's own faults are then not checked. This key adds no faults."),
@@ -167,7 +171,8 @@ TypeInfo scenario_info() {
        FieldInfo::optional(
            "check", TypeInfo::list_of(check_info()),
            "The properties to check. If no safety check is named, all of them run. The entry "
-           "{\"except\": [\"log_matching\"]} turns single checks off."),
+           "{\"except\": [\"log_matching\"]} turns single checks off.")
+           .for_example(R"(["agreement", "liveness"])"),
        field_info("known_failures", usual.known_failures,
                   "Failures of programs and servers that are only counted, so that a run goes on: "
                   "\"assertion: MESSAGE\", \"exit of COMMAND\" or \"last words: TEXT\". * stands "
