@@ -34,6 +34,10 @@ enum class ExitCode {
   interrupted = 130,
 };
 
+// An error lists at most so many names. Its KeyHelp::meaning may explain some of them.
+inline constexpr std::size_t max_listed_names = 20;
+inline constexpr std::size_t max_explained_names = 8;
+
 // Holds what an error about an unknown key offers beside the key that was probably meant.
 struct KeyHelp {
   // This is the path of a setting elsewhere that was probably meant, such as "workload.timeout".

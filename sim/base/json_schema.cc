@@ -24,8 +24,11 @@ class SchemaWriter {
   explicit SchemaWriter(JsonWriter& w) : w_(w) {}
 
   // Writes a complete schema, as a reference if the type has a shared definition.
-  void schema(const TypeInfo& info, std::string_view doc = {}, std::string_view default_json = {}) {
+  void schema(const TypeInfo& info, std::string_view doc = {}, std::string_view default_json = {},
+              std::string_view topic = {}) {
     w_.begin_object();
+    // VS Code sorts its completions by this text, or else by the name. So common keys come first.
+    if (!topic.empty()) w_.member("suggestSortText", "zz " + std::string(topic));
     if (!doc.empty()) w_.member("description", doc);
     if (!default_json.empty()) w_.key("default").raw(default_json);
     if (!info.example.empty()) w_.key("examples").begin_array().raw(info.example).end_array();
@@ -151,7 +154,7 @@ class SchemaWriter {
     for (const FieldInfo& field : info.fields) {
       w_.key(field.name);
       if (field.chosen_by.empty()) {
-        schema(field.type, field.doc, field.default_json);
+        schema(field.type, field.doc, field.default_json, field.topic);
       } else {
         w_.begin_object().member("description", std::string_view(field.doc));
         type("object");

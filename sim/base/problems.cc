@@ -159,7 +159,11 @@ std::string Problems::to_text() const {
   for (const Problem& problem : all) {
     append(out, problem);
     add_help("  ", problem.help.meaning);
-    add_help("  valid keys: ", joined(problem.help.valid_keys));
+    const std::vector<std::string>& keys = problem.help.valid_keys;
+    const std::size_t most =
+        max_listed_names - (problem.help.meaning.empty() ? 0 : max_explained_names);
+    add_help("  valid keys: ",
+             first_few(keys, most) + (keys.size() > most ? "; --json lists all" : ""));
   }
   const std::size_t total = all.size() + dropped_;
   if (total > all.size()) {

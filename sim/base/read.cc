@@ -124,17 +124,22 @@ bool Reader::unknown(Position at, std::string_view word, std::span<const std::st
   const std::string sentence = std::string(path()) + " is " + in_quotes(word);
   if (const std::string part = needs_absent_part(word); !part.empty())
     return error(ErrorCode::not_in_build, at, sentence + part);
-  return error(ErrorCode::unknown_name, at, sentence + "; expected " + one_of(words),
+  return error(ErrorCode::unknown_name, at,
+               sentence + "; expected " + one_of(words) +
+                   (words.size() > max_listed_names ? "; see `ballast list`" : ""),
                closest(word, words));
 }
 
 std::string one_of(std::span<const std::string_view> words) {
   std::string text = words.size() > 2 ? "one of " : "";
-  for (std::size_t i = 0; i < words.size(); ++i) {
+  // A list that must be cut anyway gives only examples.
+  const std::size_t shown = words.size() > max_listed_names ? max_listed_names / 2 : words.size();
+  for (std::size_t i = 0; i < shown; ++i) {
     if (i > 0) text += i + 1 == words.size() ? " or " : ", ";
     text += in_quotes(words[i]);
   }
-  return text;
+  return shown == words.size() ? text
+                               : text + " or " + std::to_string(words.size() - shown) + " more";
 }
 
 ObjectReader::ObjectReader(const Value& object, Reader& reader) : object_(object), reader_(reader) {

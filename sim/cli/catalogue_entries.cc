@@ -82,6 +82,7 @@ std::vector<Entry> typed_entries(const std::vector<TypeInfo>& types) {
 
 std::vector<Entry> fault_entries() {
   std::vector<Entry> entries = typed_entries(fault_infos());
+  for (Entry& entry : entries) entry.topic = topic_of_fault(entry.name);
   for (std::size_t kind = 0; kind < AnyFault::names.size(); ++kind) {
     for (Entry& entry : entries) {
       if (entry.name == AnyFault::names[kind])

@@ -1,10 +1,13 @@
 #include "sim/command/metric_options.h"
 
+#include <algorithm>
+
 #include "sim/base/problems.h"
 #include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 #include "sim/base/value.h"
 #include "sim/command/terminal.h"
+#include "sim/scenario/metrics.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -27,8 +30,15 @@ void reject_metrics(std::string_view option, const std::vector<ErrorReport>& mis
   if (mistakes.empty()) return;
   std::vector<std::string> names;
   for (const Metric& each : known) names.push_back(each.name);
-  std::string list = wrap(
-      "The metrics of this scenario: ", joined(names) + ", and any percentile, such as p95", 2);
+  // The metrics of the scenario's own algorithms come last in `known`, but are the least familiar.
+  const std::vector<Metric> general = nameable_metrics(Scenario{});
+  std::stable_partition(names.begin(), names.end(), [&](const std::string& name) {
+    return index_of(general, name) >= general.size();
+  });
+  std::string list = wrap("The metrics of this scenario: ",
+                          "any percentile, such as p95; " + first_few(names, max_listed_names - 1) +
+                              "; see `ballast list metrics --all`",
+                          2);
   list.pop_back();
   InputError error{formatted("{}:\n", option), mistakes, ExitCode::usage};
   for (ErrorReport& each : error.reports) {

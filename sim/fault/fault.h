@@ -125,6 +125,8 @@ inline std::string_view name_of(const FaultAction& action) {
 inline const FaultProperties& properties_of(const FaultAction& action) {
   return AnyFault::properties[action.index()];
 }
+// Returns an empty topic for the kinds that most scenarios need; see Field::under().
+std::string_view topic_of_fault(std::string_view kind);
 // Writes the options of an action as an object.
 void write_json(JsonWriter& w, const FaultAction& action);
 TypeInfo options_info(const FaultAction& action);

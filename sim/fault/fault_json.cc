@@ -174,6 +174,12 @@ FaultAction FaultAction::with_defaults(std::size_t index) {
   return default_action(index, AnyFault{});
 }
 
+std::string_view topic_of_fault(std::string_view kind) {
+  using Common = FaultKinds<Partition, Isolate, Crash, Pause, SlowDisk, LinkDelay, LinkLoss,
+                            SlowNode, RollingRestart>;
+  return std::ranges::count(Common::names, kind) > 0 ? "" : "Further faults";
+}
+
 void write_json(JsonWriter& w, const FaultAction& action) {
   action.visit([&](const auto& concrete) { write_json(w, concrete); });
 }
@@ -233,8 +239,9 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
     if (!all_keys_known) return false;
     // "delay" is the time from a trigger to the fault, but is often meant as that of messages.
     const bool means_latency = v.find("delay") && !v.find("when") && !v.find("after");
-    const std::string advice = means_latency ? R"(; the fault that delays messages is "latency")"
-                                             : ": expected " + one_of(AnyFault::names);
+    const std::string advice =
+        means_latency ? R"(; the fault that delays messages is "latency")"
+                      : ": expected " + one_of(AnyFault::names) + "; see `ballast list faults`";
     r.error(ErrorCode::missing_key, v.at,
             std::string(r.path()) + " says when, but not what" + advice);
     return false;
@@ -279,25 +286,30 @@ TypeInfo make_type_info(Type<Fault>, const Limits&) {
       FieldInfo::optional("per_node", TypeInfo::of(TypeInfo::Kind::boolean),
                           "Whether each of the fault's nodes fails independently. The mean of "
                           "\"every\" is then the MTBF of one node.",
-                          "false"),
-      named_member(type_info<When>()),
-      named_member(type_info<After>()),
+                          "false")
+          .under("Triggers"),
+      named_member(type_info<When>()).under("Triggers"),
+      named_member(type_info<After>()).under("Triggers"),
       FieldInfo::optional("delay", type_info<Duration>(),
-                          "With when or after: the time from that trigger to the fault."),
+                          "With when or after: the time from that trigger to the fault.")
+          .under("Triggers"),
       FieldInfo::optional("id", TypeInfo::of(TypeInfo::Kind::text),
-                          "A name for use in the \"after\" of other faults."),
+                          "A name for use in the \"after\" of other faults.")
+          .under("Triggers"),
       FieldInfo::optional("for", type_info<Distribution>(),
                           "The duration, or a distribution from which each firing draws one, such "
                           "as a repair time (MTTR); by default the rest of the run."),
-      named_member(type_info<Until>()),
+      named_member(type_info<Until>()).under("Triggers"),
       FieldInfo::optional("optional", TypeInfo::of(TypeInfo::Kind::boolean),
-                          "Whether the run stays conclusive if the fault finds no target.",
-                          "false"),
+                          "Whether the run stays conclusive if the fault finds no target.", "false")
+          .under("Triggers"),
       FieldInfo::optional("after_event", type_info<std::uint64_t>(),
                           "The fault waits until this many events have been executed. Runs record "
-                          "the number for an exact replay.")};
+                          "the number for an exact replay.")
+          .under("Triggers")};
   for (std::size_t kind = 0; kind < AnyFault::names.size(); ++kind) {
-    fields.push_back(named_member(options_info(FaultAction::with_defaults(kind))));
+    fields.push_back(named_member(options_info(FaultAction::with_defaults(kind)))
+                         .under(topic_of_fault(AnyFault::names[kind])));
   }
   return TypeInfo::object("fault", "One fault: its time, its effect and its duration.",
                           std::move(fields));

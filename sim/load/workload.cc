@@ -170,19 +170,24 @@ TypeInfo make_type_info(Type<Workload>, const Limits&) {
   TypeInfo info = object_info(Workload{}, Workload::fields);
   // The further keys of the mix are custom operations.
   std::ranges::find(info.fields, OperationMix::name, &FieldInfo::name)->type.parts = {TypeInfo{}};
-  std::ranges::copy(type_info<TestTemplate>().fields, std::back_inserter(info.fields));
-  info.fields.push_back(FieldInfo::optional(
-      "speed", type_info<Ratio>(speed_limits),
-      "Plays a recording this many times as fast. Service times stay as they are.", "1"));
+  for (FieldInfo& each : type_info<TestTemplate>().fields)
+    info.fields.push_back(std::move(each).under("Test templates"));
+  info.fields.push_back(
+      FieldInfo::optional(
+          "speed", type_info<Ratio>(speed_limits),
+          "Plays a recording this many times as fast. Service times stay as they are.", "1")
+          .under("Recordings"));
   info.fields.push_back(
       FieldInfo::optional("key_names", type_info<SharedList<std::string>>(),
                           "The text of each key, for policies that hash it. Their number replaces "
                           "keys. A recording whose keys are text sets this.",
-                          "[]"));
+                          "[]")
+          .under("Recordings"));
   for (const JobModelInfo& model : job_models()) {
     TypeInfo options = model.config.info();
     options.may_be_null = true;
     info.fields.push_back(FieldInfo::optional(model.name, options, options.doc, "null"));
+    info.fields.back().topic = "Jobs with a content";
   }
   return info;
 }

@@ -259,21 +259,26 @@ struct Workload {
           .for_example(R"([{"at": "1s", "read": 0}])"),
       field("spread_reads", &Workload::spread_reads,
             "Whether reads go to all servers round-robin instead of to the server that answered "
-            "last. For algorithms with follower reads."),
+            "last. For algorithms with follower reads.")
+          .under("Reads"),
       field("sticky", &Workload::sticky,
             "Whether a client stays with its server until that server redirects it, or a request "
             "times out. Retries still go to other servers. This exposes a deposed leader that goes "
             "on answering. Without it, each job for endpoints, balancers or programs goes to a "
-            "random one."),
+            "random one.")
+          .under("Retries and routing"),
       field("read_back", &Workload::read_back,
             "Whether a client that has changed a key, or has read a new value, at once reads the "
-            "key from every server, or from five of a larger group. These reads add to the load."),
+            "key from every server, or from five of a larger group. These reads add to the load.")
+          .under("Reads"),
       field("write_once", &Workload::write_once,
             "Whether each write goes to a new key, so that no later write hides its loss. Reads "
-            "prefer recent keys. Replaces keys and popularity."),
+            "prefer recent keys. Replaces keys and popularity.")
+          .under("Reads"),
       field("final_reads", &Workload::final_reads,
             "Makes each client read all keys that it has tried to change, from one server after "
-            "the other. Random requests pause meanwhile."),
+            "the other. Random requests pause meanwhile.")
+          .under("Reads"),
       field("keys", &Workload::keys,
             "How many keys there are; by default as many as a recording needs.")
           .for_example("1000")
@@ -289,6 +294,7 @@ struct Workload {
       field("fan_out", &Workload::fan_out,
             "The number of parallel requests per job (operation work), each of a random size. The "
             "job is done when all are done, and fails if any fails.")
+          .under("Retries and routing")
           .at_least(1)
           .at_most(10'000),
       field("timeout", &Workload::timeout,
@@ -310,12 +316,15 @@ struct Workload {
           .at_most(1'000),
       field("retry_budget", &Workload::retry_budget,
             "A client's retries as a share of its operations, with bursts of up to ten; null for "
-            "no limit."),
+            "no limit.")
+          .under("Retries and routing"),
       field("backoff", &Workload::backoff,
-            "A further wait before each retry that retry_after has made due; null for none."),
+            "A further wait before each retry that retry_after has made due; null for none.")
+          .under("Retries and routing"),
       field("propagate_deadline", &Workload::propagate_deadline,
             "Whether each attempt of a job says how much of the timeout is left, so that endpoints "
-            "drop it once the client has given up."),
+            "drop it once the client has given up.")
+          .under("Retries and routing"),
       field("start", &Workload::start,
             "The time at which requests start. With real servers, the default is the time at which "
             "they are ready."),

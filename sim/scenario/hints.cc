@@ -8,6 +8,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/base/similar_names.h"
+#include "sim/base/text.h"
 #include "sim/base/type_info.h"
 #include "sim/scenario/metrics.h"
 #include "sim/scenario/programs.h"
@@ -350,6 +351,7 @@ std::string meanings_of_service_metrics() {
   for (const ServiceMetric& each : service_metrics()) {
     if (!each.is_on_demand) lines.push_back(meaning_of_metric(each.info.name));
   }
+  lines.resize(std::min(lines.size(), max_explained_names));
   return joined(lines, "\n");
 }
 
@@ -370,19 +372,11 @@ std::string meanings_of_match(const FormatPlace& here, std::string_view key, con
   return text;
 }
 
-// An option is common if it stands under no topic, as in `ballast describe`. The scenario itself
-// and a fault have no topics, so their common keys are listed here.
+// A key is common if it stands under no topic, as in `ballast describe`.
 void put_common_keys_first(std::vector<std::string>& keys, const FormatPlace& place) {
   std::vector<std::string> common;
-  if (place.pattern.empty()) {
-    common = {"nodes", "network", "workload", "faults", "duration", "check", "expect"};
-  } else if (place.pattern == "faults[]") {
-    common = {"at",      "for",     "every", "crash",     "pause",     "partition",
-              "isolate", "latency", "loss",  "slow_node", "slow_disk", "rolling_restart"};
-  } else {
-    for (const FormatPlace& each : places_below(place)) {
-      if (each.field != nullptr && each.field->topic.empty()) common.push_back(each.field->name);
-    }
+  for (const FormatPlace& each : places_below(place)) {
+    if (each.field != nullptr && each.field->topic.empty()) common.push_back(each.field->name);
   }
   std::ranges::stable_sort(keys, {},
                            [&](const std::string& key) { return std::ranges::find(common, key); });
@@ -396,12 +390,11 @@ std::string options_of_group(const FormatPlace& group) {
   for (const FieldInfo& each : config.type->fields) options.push_back(each.name);
   put_common_keys_first(options, config);
   return formatted(R"(The options of {} go under "config": {})", config.type->name,
-                   joined(options));
+                   first_few(options, max_explained_names));
 }
 
 // Returns a line for each key of a small object, so that a reader can choose by meaning.
 std::string meanings_of_keys(const FormatPlace& object) {
-  constexpr std::size_t max_lines = 8;
   std::vector<std::string> lines;
   for (const FormatPlace& each : places_below(object)) {
     if (each.field == nullptr) continue;
@@ -409,7 +402,7 @@ std::string meanings_of_keys(const FormatPlace& object) {
     if (each.field->name == "nodes" && object.pattern.starts_with("faults[]"))
       lines.back() += " Give a group, a zone, a role, or nodes, numbered from 1 across all groups.";
   }
-  return lines.size() > max_lines ? "" : joined(lines, "\n");
+  return lines.size() > max_explained_names ? "" : joined(lines, "\n");
 }
 
 bool is_kind_of_fault(std::string_view key) { return std::ranges::count(AnyFault::names, key) > 0; }
@@ -548,9 +541,10 @@ void ScenarioHints::advise(std::string_view path, const Value& member, Problem& 
   } else if (here.pattern == "faults[]") {
     help.meaning = joined({other_kind_of_fault(here, member.key), options_of_fault(here)}, "\n");
   } else if (here.pattern == "expect") {
-    help.meaning = R"(A bound is written as in "p99": "<200ms". The metrics of the service are:)"
-                   "\n" +
-                   meanings_of_service_metrics();
+    help.meaning =
+        R"(A bound is written as in "p99": "<200ms". The metrics of the service include:)"
+        "\n" +
+        meanings_of_service_metrics();
   } else {
     help.meaning = meanings_of_keys(here);
   }

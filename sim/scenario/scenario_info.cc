@@ -116,70 +116,80 @@ TypeInfo expect_info() {
   return info;
 }
 
+// Returns the keys that most scenarios do without.
+std::vector<FieldInfo> further_fields() {
+  const Scenario usual;
+  return {
+      FieldInfo::optional("$schema", TypeInfo::of(Kind::text), "For editors: this schema."),
+      FieldInfo::optional(
+          "caveats", type_info<std::vector<std::string>>(),
+          "Known differences from the real system. Each run repeats them as notes."),
+      FieldInfo::optional("until", type_info<std::optional<Duration>>({1, Limits{}.max}),
+                          "Cuts the run short at this time, as --until does. Such a run is "
+                          "accused of no missed deadline.",
+                          "null"),
+      field_info("ties", usual.ties,
+                 "The order of events at one instant: as they were scheduled, or shuffled by the "
+                 "seed."),
+      FieldInfo::optional(
+          "failure_detector", detector_info(),
+          "A failure detector that every server runs beside its algorithm, like Consul's agent. "
+          "Algorithms that watch other nodes then follow its verdicts."),
+      FieldInfo::optional("hardware", TypeInfo::word(hardware_names()),
+                          "A measured set-up that gives cpu, nic, disk and the network's latency. "
+                          "Those keys then say what differs. A balancer then has only the `cpu` "
+                          "of its own group. See `ballast list hardware`."),
+      FieldInfo::optional("clock", type_info<ClockSpec>(), ClockSpec::doc),
+      field_info("has_random_faults", usual.has_random_faults,
+                 "Marks a scenario to which a profile has added faults. Objectives for the "
+                 "scenario's own faults are then not checked. This key adds no faults."),
+      field_info("has_fixed_keys", usual.has_fixed_keys,
+                 "Marks a run that its sweep has kept to the workload's keys. Shrinking then "
+                 "tries no further keys."),
+      field_info("known_failures", usual.known_failures,
+                 "Failures of programs and servers that are only counted, so that a run goes on: "
+                 "\"assertion: MESSAGE\", \"exit of COMMAND\" or \"last words: TEXT\". * stands "
+                 "for any text."),
+      FieldInfo::optional("statistics", type_info<StatisticsSpec>(), StatisticsSpec::doc),
+      FieldInfo::optional("budget", type_info<BudgetSpec>(), BudgetSpec::doc)};
+}
+
 }  // namespace
 
 TypeInfo scenario_info() {
   const Scenario usual;
-  return TypeInfo::object(
+  TypeInfo info = TypeInfo::object(
       "scenario", "An experiment: nodes, algorithms, network, workload, faults and checks.",
-      {FieldInfo::optional("$schema", TypeInfo::of(Kind::text), "For editors: this schema."),
-       FieldInfo::optional("name", TypeInfo::of(Kind::text),
-                           "The title in reports; by default the name of the file."),
-       FieldInfo::optional("description", TypeInfo::of(Kind::text), "The purpose of the scenario."),
-       FieldInfo::optional(
-           "caveats", type_info<std::vector<std::string>>(),
-           "Known differences from the real system. Each run repeats them as notes."),
-       field_info("seed", usual.seed, "The seed of all random choices."),
-       FieldInfo::optional("duration", type_info<Duration>({1, Limits{}.max}),
-                           "How long the run lasts, in simulated time. If it is left out, a longer "
-                           "recording in the workload is played to its end.",
-                           to_json(usual.duration)),
-       FieldInfo::optional("until", type_info<std::optional<Duration>>({1, Limits{}.max}),
-                           "Cuts the run short at this time, as --until does. Such a run is "
-                           "accused of no missed deadline.",
-                           "null"),
-       field_info("ties", usual.ties,
-                  "The order of events at one instant: as they were scheduled, or shuffled by the "
-                  "seed."),
-       FieldInfo::required("nodes", TypeInfo::map_of(group_info()),
+      {FieldInfo::required("nodes", TypeInfo::map_of(group_info()),
                            "Groups of nodes by name. Nodes are numbered consecutively, from 1.")
            .for_example(R"({"server": {"count": 5, "algorithm": "raft"}})"),
-       FieldInfo::optional(
-           "failure_detector", detector_info(),
-           "A failure detector that every server runs beside its algorithm, like Consul's agent. "
-           "Algorithms that watch other nodes then follow its verdicts."),
-       FieldInfo::optional("hardware", TypeInfo::word(hardware_names()),
-                           "A measured set-up that gives cpu, nic, disk and the network's latency. "
-                           "Those keys then say what differs. A balancer then has only the `cpu` "
-                           "of its own group. See `ballast list hardware`."),
        FieldInfo::optional("network", type_info<NetworkSpec>(), NetworkSpec::doc),
-       FieldInfo::optional("cpu", type_info<CpuSpec>(), CpuSpec::doc),
-       FieldInfo::optional("nic", type_info<NicSpec>(), NicSpec::doc),
-       FieldInfo::optional("disk", type_info<DiskSpec>(), DiskSpec::doc),
-       FieldInfo::optional("clock", type_info<ClockSpec>(), ClockSpec::doc),
        FieldInfo::optional(
            "workload", type_info<Workload>(),
            "The clients and their requests. Without a workload there are no clients."),
        FieldInfo::optional("faults", type_info<std::vector<Fault>>(), "The fault schedule.")
            .for_example(R"([{"at": "3s", "crash": "leader", "for": "2s"}])"),
-       field_info("has_random_faults", usual.has_random_faults,
-                  "Marks a scenario to which a profile has added faults. Objectives for the "
-                  "scenario's own faults are then not checked. This key adds no faults."),
-       field_info("has_fixed_keys", usual.has_fixed_keys,
-                  "Marks a run that its sweep has kept to the workload's keys. Shrinking then "
-                  "tries no further keys."),
+       FieldInfo::optional("duration", type_info<Duration>({1, Limits{}.max}),
+                           "How long the run lasts, in simulated time. If it is left out, a longer "
+                           "recording in the workload is played to its end.",
+                           to_json(usual.duration)),
        FieldInfo::optional(
            "check", TypeInfo::list_of(check_info()),
            "The properties to check. If no safety check is named, all of them run. The entry "
            "{\"except\": [\"log_matching\"]} turns single checks off.")
            .for_example(R"(["agreement", "liveness"])"),
-       field_info("known_failures", usual.known_failures,
-                  "Failures of programs and servers that are only counted, so that a run goes on: "
-                  "\"assertion: MESSAGE\", \"exit of COMMAND\" or \"last words: TEXT\". * stands "
-                  "for any text."),
        FieldInfo::optional("expect", expect_info(), ExpectSpec::doc),
-       FieldInfo::optional("statistics", type_info<StatisticsSpec>(), StatisticsSpec::doc),
-       FieldInfo::optional("budget", type_info<BudgetSpec>(), BudgetSpec::doc)});
+       field_info("seed", usual.seed, "The seed of all random choices."),
+       FieldInfo::optional("cpu", type_info<CpuSpec>(), CpuSpec::doc),
+       FieldInfo::optional("nic", type_info<NicSpec>(), NicSpec::doc),
+       FieldInfo::optional("disk", type_info<DiskSpec>(), DiskSpec::doc),
+       FieldInfo::optional("name", TypeInfo::of(Kind::text),
+                           "The title in reports; by default the name of the file."),
+       FieldInfo::optional("description", TypeInfo::of(Kind::text),
+                           "The purpose of the scenario.")});
+  for (FieldInfo& each : further_fields())
+    info.fields.push_back(std::move(each).under("Further keys"));
+  return info;
 }
 
 std::vector<OptionRow> scenario_keys() {
