@@ -5,10 +5,12 @@
 #include "algorithms/locks/redlock.h"
 #include "algorithms/locks/resource.h"
 #include "algorithms/locks/service.h"
+#include "sim/protocol/area.h"
 
 namespace ballast::locks {
 namespace {
 
+const RegisterArea locks_area("Locks");
 const Register<Service> registered_service;
 const Register<LockClient> registered_client;
 const Register<Resource> registered_resource;

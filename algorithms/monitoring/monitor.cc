@@ -4,10 +4,12 @@
 #include <utility>
 
 #include "sim/base/escape.h"
+#include "sim/protocol/area.h"
 #include "sim/protocol/register.h"
 
 namespace ballast::monitoring {
 namespace {
+const RegisterArea monitoring_area("Monitoring");
 const Register<Monitor> monitor_algorithm;
 
 // Prometheus marks a rule that fails as unhealthy and skips it. A simulation ends instead, because

@@ -1,5 +1,6 @@
 // `ballast list`, `ballast describe` and `ballast schema`: the built-in reference.
 #include <algorithm>
+#include <filesystem>
 
 #include "sim/base/json_writer.h"
 #include "sim/base/problems.h"
@@ -9,6 +10,7 @@
 #include "sim/command/options.h"
 #include "sim/output/files/invocation.h"
 #include "sim/scenario/json.h"
+#include "sim/scenario/read_file.h"
 
 namespace ballast {
 namespace {
@@ -95,8 +97,10 @@ Description describe_scenario() {
     "faults": [ { "at": "3s", "crash": "leader", "for": "2s" } ] }
 
 )";
-  for (const FieldInfo& field : info.fields) {
-    text += named_line(field.name, 18, first_sentence(field.doc));
+  for (const auto& [topic, fields] : by_topic(info.fields)) {
+    if (!topic.empty()) text += formatted("\n{}:\n", topic);
+    for (const FieldInfo& field : fields)
+      text += named_line(field.name, 18, first_sentence(field.doc));
   }
   text += "\n" + own_command("describe") +
           "WORD explains a key, an algorithm, a metric or a word of the output.\n" +
@@ -104,8 +108,18 @@ Description describe_scenario() {
   return {"scenario", {"scenario", info.doc, "", info}, text};
 }
 
-std::string list_of(const Kind& kind) {
-  const std::vector<Entry> entries = kind.entries();
+// The entries of special areas are only counted, unless `all` is set.
+std::string list_of(const Kind& kind, bool all) {
+  std::vector<Entry> entries;
+  std::map<std::string_view, std::uint64_t> left_out;
+  for (Entry& entry : kind.entries()) {
+    if (!entry.area.empty()) entry.topic = entry.area;
+    if (all || entry.area.empty()) {
+      entries.push_back(std::move(entry));
+    } else {
+      ++left_out[entry.area];
+    }
+  }
   std::size_t widest = 0;
   for (const Entry& entry : entries) widest = std::max(widest, entry.name.size());
   std::string text;
@@ -114,7 +128,9 @@ std::string list_of(const Kind& kind) {
     for (const Entry& entry : group)
       text += named_line(entry.name, widest, first_sentence(entry.summary));
   }
-  return text;
+  std::string areas;
+  for (const auto& [area, count] : left_out) add_listed(areas, formatted("{} ({})", area, count));
+  return areas.empty() ? text : text + "\n" + wrap("Add --all for these areas: ", areas + ".", 2);
 }
 
 // One line for each kind: how many there are, and the first names.
@@ -124,6 +140,7 @@ std::string overview() {
     const std::vector<Entry> entries = kind.entries();
     std::string names;
     for (const Entry& entry : entries) {
+      if (!entry.area.empty()) continue;
       const bool fits = names.size() + entry.name.size() <= 50;
       add_listed(names, fits ? entry.name : "...");
       if (!fits) break;
@@ -161,7 +178,7 @@ ExitCode execute_list(const Arguments& arguments) {
   if (format_of(arguments) == Format::json) {
     text = list_as_json(chosen == nullptr ? kinds() : std::span(chosen, 1));
   } else if (chosen != nullptr) {
-    text = list_of(*chosen);
+    text = list_of(*chosen, arguments.has("--all"));
   } else {
     text = overview();
   }
@@ -385,7 +402,7 @@ Descriptions describe_key(const std::string& name) {
 }
 
 // Defines the word, shows the scenario's key of that name, and lists the items.
-Descriptions describe_kind(const Kind& kind, const std::string& word) {
+Descriptions describe_kind(const Kind& kind, const std::string& word, bool all) {
   Descriptions found;
   for (const Entry& term : find_kind("term")->entries()) {
     if (is_called(term, word)) found.push_back(describe_entry("term", term));
@@ -396,9 +413,30 @@ Descriptions describe_kind(const Kind& kind, const std::string& word) {
   }
   found.push_back({kind.one,
                    {},
-                   formatted("{}\n{}{} NAME explains one of them.\n", list_of(kind),
+                   formatted("{}\n{}{} NAME explains one of them.\n", list_of(kind, all),
                              own_command("describe"), kind.one)});
   return found;
+}
+
+// Describes each algorithm that a scenario uses. It only looks for their names, because whoever
+// asks may still be mending the file.
+Descriptions describe_algorithms_in(const std::string& file) {
+  const FileText text = read_file(file);
+  if (text.status != FileStatus::complete) throw text.to_error(file);
+  Problems problems;
+  const std::optional<Value> scenario = parse_limited_json(text.text, file, problems);
+  if (!scenario) throw problems.to_error();
+  const Value* nodes = scenario->find("nodes");
+  Descriptions found;
+  for (const Entry& entry : find_kind("algorithm")->entries()) {
+    const auto runs_it = [&](const Value& group) {
+      const Value* name = group.find("algorithm");
+      return name != nullptr && name->text == entry.name;
+    };
+    if (nodes != nullptr && std::ranges::any_of(nodes->children, runs_it))
+      found.push_back(describe_entry("algorithm", entry));
+  }
+  return found.empty() ? Descriptions{describe_setting("nodes")} : found;
 }
 
 std::string descriptions_as_json(const Descriptions& found) {
@@ -437,11 +475,15 @@ ExitCode execute_describe(const Arguments& arguments) {
   } else if (const reference::Lookup* lookup = reference::find_lookup(word);
              lookup && !name.empty()) {
     found = {describe_entry(lookup->kind, lookup->entry(name))};
+  } else if (std::error_code ignored;
+             name.empty() && word.ends_with(".json") && std::filesystem::exists(word, ignored)) {
+    found = describe_algorithms_in(word);
   } else if (word == "key" && !name.empty()) {
     found = describe_key(name);
   } else if (const Kind* kind = find_kind(word)) {
     const bool lists = name.empty() && format_of(arguments) == Format::text;
-    found = lists ? describe_kind(*kind, word) : describe_items(*kind, name);
+    found =
+        lists ? describe_kind(*kind, word, arguments.has("--all")) : describe_items(*kind, name);
   } else if (name.empty()) {
     found = describe_any_item(word);
   } else {
@@ -474,6 +516,7 @@ CommandSpec list_spec() {
             Occurs::at_most_once,
             {},
             list_words},
+           {"--all", "", "Include the services of the platform, and LLM inference"},
            json_option},
           execute_list};
 }
@@ -490,7 +533,8 @@ CommandSpec describe_spec() {
           "  ballast describe scenario network",
           {{"KIND",
             "",
-            "Any word; or, before a NAME, its kind: algorithm, policy, fault, check, metric, key, "
+            "Any word, or a scenario file for its algorithms; or, before a NAME, its kind: "
+            "algorithm, policy, fault, check, metric, key, "
             "program, scenario, ...; default an overview",
             Occurs::at_most_once,
             {},

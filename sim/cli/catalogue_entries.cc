@@ -12,6 +12,7 @@
 #include "sim/command/shipped.h"
 #include "sim/nemesis/random_faults.h"
 #include "sim/output/files/invocation.h"
+#include "sim/protocol/area.h"
 #include "sim/protocol/checking/meter.h"
 #include "sim/protocol/register.h"
 #include "sim/scenario/hardware.h"
@@ -55,7 +56,8 @@ std::vector<Entry> algorithm_entries() {
                        .summary = std::string(info.summary),
                        .details = wrap("", details, 2),
                        .options = info.config.info(),
-                       .appendix = metric_list(info.name) + goals(info.goals)});
+                       .appendix = metric_list(info.name) + goals(info.goals),
+                       .area = area_of(info.file)});
   }
   return entries;
 }
@@ -70,6 +72,7 @@ std::vector<Entry> policy_entries() {
     if (!each.products.empty()) entry.details = wrap("As in: ", each.products, 2);
     if (each.options != nullptr) entry.options = each.options().info();
     entry.topic = each.topic;
+    if (is_area(each.topic)) entry.area = each.topic;
   }
   return entries;
 }
@@ -107,6 +110,7 @@ std::vector<Entry> fact_entries() {
     entries.push_back({std::string(kind->name), std::string(kind->summary),
                        wrap("Fields: ", fields.empty() ? "none" : fields, 2) +
                            wrap("Checks: ", listeners.empty() ? "none" : listeners, 2)});
+    entries.back().area = area_of(kind->file);
   }
   return entries;
 }
@@ -123,6 +127,7 @@ std::vector<Entry> check_entries() {
     entries.push_back(
         {std::string(info.name), std::string(info.summary), wrap("Facts: ", names, 2)});
     entries.back().source = info.source;
+    entries.back().area = area_of(info.file);
   }
   for (Entry& entry : typed_entries(run_check_infos())) entries.push_back(std::move(entry));
   return entries;
@@ -142,7 +147,10 @@ std::vector<Entry> metric_entries() {
   for (const MeterInfo& meter : meters()) {
     std::string where;
     for (const std::string_view algorithm : meter.algorithms) add_listed(where, algorithm);
-    for (const MetricInfo& metric : meter.metrics) entries.push_back(metric_entry(metric, where));
+    const AlgorithmInfo* first =
+        meter.algorithms.empty() ? nullptr : find_algorithm(meter.algorithms.front());
+    for (const MetricInfo& metric : meter.metrics)
+      entries.emplace_back(metric_entry(metric, where)).area = area_of(first ? first->file : "");
   }
   return entries;
 }
@@ -154,6 +162,7 @@ std::vector<Entry> goal_entries() {
       const std::string name(goal.name);
       entries.push_back({std::string(info.name) + "." + name, std::string(goal.doc), ""});
       entries.back().aliases = {name};
+      entries.back().area = area_of(info.file);
     }
   }
   return entries;

@@ -22,6 +22,7 @@ struct Entry {
   std::string appendix = {};              // shown after the options
   std::string_view topic = {};            // the heading in a list
   std::optional<bool> has_duration = {};  // Only faults say whether they take `for` and `until`.
+  std::string_view area = {};             // See sim/protocol/area.h.
 };
 
 struct Kind {

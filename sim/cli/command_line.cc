@@ -222,7 +222,7 @@ class CommandLine {
   }
 
   CLI::App app_{"", "ballast"};
-  const std::vector<CommandSpec> commands_ = all_commands();
+  const std::vector<CommandSpec> commands_ = all_commands(CommandGroup::maintainers);
   const CommandSpec* command_ = nullptr;
 };
 

@@ -25,10 +25,12 @@ std::vector<MakeSpec> core_commands(CommandGroup group) {
       return {show_spec, diff_spec};
     case CommandGroup::search:
       return {merge_spec, frontier_spec, fit_spec, bugs_spec};
+    case CommandGroup::maintainers:
+      return {fingerprints_spec};
     case CommandGroup::reference:
       break;
   }
-  return {list_spec, fingerprints_spec, schema_spec, help_spec, man_spec, completion_spec};
+  return {list_spec, schema_spec, help_spec, man_spec, completion_spec};
 }
 
 struct CommandRegister {
@@ -66,9 +68,9 @@ std::vector<CommandSpec> commands_of(CommandGroup group) {
   return commands;
 }
 
-std::vector<CommandSpec> all_commands() {
+std::vector<CommandSpec> all_commands(CommandGroup last) {
   std::vector<CommandSpec> all;
-  for (int group = 0; group <= static_cast<int>(CommandGroup::reference); ++group) {
+  for (int group = 0; group <= static_cast<int>(last); ++group) {
     for (CommandSpec& each : commands_of(static_cast<CommandGroup>(group)))
       all.push_back(std::move(each));
   }

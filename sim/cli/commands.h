@@ -23,11 +23,20 @@ CommandSpec man_spec();
 CommandSpec completion_spec();
 
 // The headings of the help. `ballast --help` shows those up to `curve`.
-enum class CommandGroup : std::uint8_t { start, replay, sweep, curve, inspect, search, reference };
+enum class CommandGroup : std::uint8_t {
+  start,
+  replay,
+  sweep,
+  curve,
+  inspect,
+  search,
+  reference,
+  maintainers  // No help lists these commands.
+};
 
 // The commands in the order of the help: in each group the core's, then the others by name.
 std::vector<CommandSpec> commands_of(CommandGroup group);
-std::vector<CommandSpec> all_commands();
+std::vector<CommandSpec> all_commands(CommandGroup last = CommandGroup::reference);
 
 // Adds a command. At namespace scope: const RegisterCommand registered{CommandGroup::inspect,
 // export_spec};

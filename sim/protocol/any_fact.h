@@ -71,6 +71,7 @@ class FactKind {
   // Numbers the kinds from 0, for lookup tables. Depends on the link order: never show it.
   std::size_t index = 0;
   InStories in_stories = InStories::on_topic;
+  std::string_view file;  // This source file has registered it; see area.h.
   FactActivity activity = FactActivity::none;
   bool is_vote = false;
   bool is_milestone = false;

@@ -25,8 +25,12 @@ template <class P>
 class Register {
  public:
   // A constraint on the class would bury the contract's one sentence under further errors.
-  Register() {
-    if constexpr (meets_contract<P>()) register_algorithm(info());
+  explicit Register([[maybe_unused]] const char* file = __builtin_FILE()) {
+    if constexpr (meets_contract<P>()) {
+      AlgorithmInfo own = info();
+      own.file = file;
+      register_algorithm(own);
+    }
   }
 
   static AlgorithmInfo info() {

@@ -74,7 +74,9 @@ Topics default_topics(const Sentence& fields);
 template <Described F>
 class RegisterFact final : FactKind {
  public:
-  explicit RegisterFact(const FactOptions<F>& options) : options_(options) {
+  explicit RegisterFact(const FactOptions<F>& options, const char* its_file = __builtin_FILE())
+      : options_(options) {
+    file = its_file;
     name = F::name;
     summary = options.summary;
     code = options.code ? *options.code : digest(name);

@@ -68,11 +68,12 @@ std::optional<Problem> event_name_problem(const Scenario& scenario, std::string_
                    formatted("{}: no group declares the event {}", setting, in_quotes(name)),
                    std::string(meant)};
   if (!scenario.all_have(Ability::declared_types)) return std::nullopt;
-  return Problem{ErrorCode::unknown_name, at,
-                 formatted("{}: there is no fact {}; `ballast list facts` shows them all, and an "
-                           "algorithm lists its user events in `events`",
-                           setting, in_quotes(name)),
-                 std::string(closest(name, names))};
+  return Problem{
+      ErrorCode::unknown_name, at,
+      formatted("{}: there is no fact {}; `ballast list facts --all` shows them all, and an "
+                "algorithm lists its user events in `events`",
+                setting, in_quotes(name)),
+      std::string(closest(name, names))};
 }
 
 void note_event_names(const Scenario& scenario, const Notes& notes) {

@@ -5,6 +5,7 @@
 #include "sim/base/escape.h"
 #include "sim/base/parts.h"
 #include "sim/base/similar_names.h"
+#include "sim/protocol/area.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/scenario/cross_validation.h"
 #include "sim/scenario/hardware.h"
@@ -25,6 +26,9 @@ constexpr Limits any_duration{1, Limits{}.max};
 std::vector<std::string_view> algorithm_names() {
   std::vector<std::string_view> names;
   for (const AlgorithmInfo& info : algorithms()) names.push_back(info.name);
+  std::stable_partition(names.begin(), names.end(), [](std::string_view name) {
+    return area_of(find_algorithm(name)->file).empty();
+  });
   return names;
 }
 
@@ -119,7 +123,7 @@ void report_missing_algorithm(const Value& group, ObjectReader& object, Reader& 
   }
   r.error(ErrorCode::missing_key, group.at,
           formatted("missing key \"algorithm\" in {}; a plain server behind a balancer is an "
-                    "\"endpoint\", and `ballast list algorithms` has the others; {}",
+                    "\"endpoint\", and `ballast list algorithms --all` has the others; {}",
                     r.path(), how_to_run_servers));
 }
 
@@ -137,7 +141,9 @@ void report_unknown_algorithm(const Value& algorithm, Reader& r) {
   std::string sentence = formatted("{} is {}; ", r.path(), in_quotes(algorithm.text));
   if (starter.empty() && !is_command) {
     r.error(ErrorCode::unknown_name, algorithm.at,
-            sentence + formatted("expected {}; {}", one_of(names), how_to_run_servers));
+            sentence + formatted("expected {}; {}",
+                                 one_of(names) + " (`ballast list algorithms --all`)",
+                                 how_to_run_servers));
     return;
   }
   sentence += formatted("that is no built-in algorithm; {}", how_to_run_servers);
@@ -228,10 +234,11 @@ bool read_excepted(const Value& v, CheckSpec& check, Reader& r) {
     const bool is_misspelt =
         v.text.find(' ') == std::string::npos && !closest(v.text, names).empty();
     if (is_misspelt || !needs_absent_part(v.text).empty()) return r.unknown(v.at, v.text, names);
-    return r.error(ErrorCode::unknown_name, v.at,
-                   formatted("no check is called {}; `ballast list checks` has them all, and the "
-                             "top-level list \"known_failures\" takes the failures of a program",
-                             in_quotes(v.text)));
+    return r.error(
+        ErrorCode::unknown_name, v.at,
+        formatted("no check is called {}; `ballast list checks --all` has them all, and the "
+                  "top-level list \"known_failures\" takes the failures of a program",
+                  in_quotes(v.text)));
   }
   if (!check.excepts(v.text)) check.except.push_back(v.text);
   return true;
@@ -251,8 +258,8 @@ bool read_except(const NamedBody& named, CheckSpec& check, Reader& r) {
 // What a user asks for as a check may be a metric, as "no_lost_writes" is.
 bool report_unknown_check(const NamedBody& named, const std::vector<std::string_view>& checks,
                           Reader& r) {
-  std::string sentence =
-      formatted("no check is called {}; `ballast list checks` has them all", in_quotes(named.name));
+  std::string sentence = formatted(
+      "no check is called {}; `ballast list checks --all` has them all", in_quotes(named.name));
   std::vector<std::string_view> metrics;
   for (const ServiceMetric& each : service_metrics()) metrics.push_back(each.info.name);
   const std::string_view check = closest(named.name, checks);

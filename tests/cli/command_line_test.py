@@ -264,7 +264,7 @@ class Interruption(Case):
 
 class Texts(Case):
     def test_help_of_every_command_has_an_example(self):
-        commands = ["run", "replay", "sweep", "merge", "validate", "fingerprints", "list",
+        commands = ["run", "replay", "sweep", "merge", "validate", "list",
                     "describe", "schema", "new"]
         top = self.ballast("help", "--all").stdout
         for command in commands:

@@ -40,7 +40,6 @@ EXAMPLES = {
     "import": (["import haproxy.cfg", "run scenario.json --trace none"], {"verdict": "held"}),
     "route": (["route haproxy.cfg /home"], {}),
     "list": (["list algorithms"], {}),
-    "fingerprints": (["fingerprints small.json"], {}),
     "schema": (["schema"], {"required": ["nodes"]}),
     "help": (["help run"], {}),
     "man": (["man"], {}),

@@ -281,7 +281,7 @@ class NotesAreTrue(NotesCase):
     def test_every_policy_uses_weights_or_has_a_note(self):
         needs = {"priority": {"levels": [0, 0, 0, 1]}, "locality_load": {"zones": [0, 0, 1, 1]},
                  "zone_aware": {"zones": [0, 0, 1, 1], "balancers": [1, 1]}}
-        listed = self.ballast("list", "policies").stdout.splitlines()
+        listed = self.ballast("list", "policies", "--all").stdout.splitlines()
         policies = [line.split()[0] for line in listed if line[:2] == "  " and line[2] != " "]
         self.assertIn("round_robin", policies)
         routers = {"llm_d", "prefix_hash", "production_stack_loadaware", "session_affinity",

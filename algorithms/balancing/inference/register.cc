@@ -2,11 +2,13 @@
 #include "algorithms/balancing/inference/facts.h"
 #include "algorithms/balancing/inference/server.h"
 #include "algorithms/balancing/inference/workload.h"
+#include "sim/protocol/area.h"
 #include "sim/protocol/register_fact.h"
 
 namespace ballast::balancing {
 namespace {
 
+const RegisterArea inference_area("LLM inference");
 const Register<InferenceServer> registered_inference_server;
 const RegisterJobModel<InferenceWorkload> registered_inference_workload;
 

@@ -35,7 +35,7 @@ struct Options {
 struct LlmD final : PolicyOf<LlmD, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "llm_d";
-  static constexpr std::string_view topic = "Routing for LLM inference";
+  static constexpr std::string_view topic = "LLM inference";
   static constexpr std::string_view summary =
       "For inference: the server with the best weighted sum of cached prefix, short queue and free "
       "memory.";

@@ -27,7 +27,7 @@ struct Options {
 struct PrefixHash final : PolicyOf<PrefixHash, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "prefix_hash";
-  static constexpr std::string_view topic = "Routing for LLM inference";
+  static constexpr std::string_view topic = "LLM inference";
   static constexpr std::string_view summary =
       "For inference: consistent hashing of the beginning of the prompt, with bounded load.";
   static constexpr std::string_view source =

@@ -21,7 +21,7 @@ struct Options {
 struct LoadAware final : PolicyOf<LoadAware, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "production_stack_loadaware";
-  static constexpr std::string_view topic = "Routing for LLM inference";
+  static constexpr std::string_view topic = "LLM inference";
   static constexpr std::string_view summary =
       "For inference: the server with the most cached share - beta * (load - mean) / max(1, mean).";
   static constexpr std::string_view source =

@@ -7,7 +7,7 @@ namespace {
 // The ring has 160 points for each server. A plain job is hashed by its key.
 struct SessionAffinity final : PolicyOf<SessionAffinity> {
   static constexpr std::string_view name = "session_affinity";
-  static constexpr std::string_view topic = "Routing for LLM inference";
+  static constexpr std::string_view topic = "LLM inference";
   static constexpr std::string_view summary =
       "For inference: consistent hashing of the session, whatever the load.";
   static constexpr std::string_view source =

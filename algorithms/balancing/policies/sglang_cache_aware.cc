@@ -41,7 +41,7 @@ struct Options {
 struct SglangCacheAware final : PolicyOf<SglangCacheAware, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "sglang_cache_aware";
-  static constexpr std::string_view topic = "Routing for LLM inference";
+  static constexpr std::string_view topic = "LLM inference";
   static constexpr std::string_view summary =
       "For inference: the server with the longest cached prefix, or the shortest queue on a miss "
       "and under imbalance.";

@@ -27,7 +27,7 @@ struct Options {
 struct TensorRtLlm final : PolicyOf<TensorRtLlm, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "tensorrt_llm";
-  static constexpr std::string_view topic = "Routing for LLM inference";
+  static constexpr std::string_view topic = "LLM inference";
   static constexpr std::string_view summary =
       "For inference: the server with the least tokens to compute + beta * its share of the load * "
       "prompt.";

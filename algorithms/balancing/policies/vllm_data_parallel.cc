@@ -16,7 +16,7 @@ struct Options {
 struct VllmDataParallel final : PolicyOf<VllmDataParallel, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "vllm_data_parallel";
-  static constexpr std::string_view topic = "Routing for LLM inference";
+  static constexpr std::string_view topic = "LLM inference";
   static constexpr std::string_view summary =
       "For inference: the server with the least 4 * waiting + running, as last reported.";
   static constexpr std::string_view source = "vLLM, v1/engine/core_client.py, DPLBAsyncMPClient";

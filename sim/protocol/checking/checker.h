@@ -263,6 +263,7 @@ struct CheckInfo {
   // undecided makes the run inconclusive. Under random faults the check is not finished.
   bool judges_objectives = false;
   const ListenerFactory* factory = nullptr;  // of a Checker; RegisterCheck sets it
+  std::string_view file = {};                // likewise; see area.h
 };
 
 // A further checker for an existing property, over the facts of one algorithm.
@@ -287,7 +288,10 @@ void register_check(const CheckExtension& extension);
 // Define one at namespace scope for each check.
 template <std::derived_from<Checker> C>
 struct RegisterCheck {
-  explicit RegisterCheck(const CheckInfo& info) { register_check(info, factory_of<C>); }
+  explicit RegisterCheck(CheckInfo info, const char* file = __builtin_FILE()) {
+    info.file = file;
+    register_check(info, factory_of<C>);
+  }
 };
 
 // Runs C wherever the named check runs, and reports its violations under that name.

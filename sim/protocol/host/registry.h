@@ -46,6 +46,7 @@ struct AlgorithmInfo {
   std::span<const std::string_view> metrics = {};                // see metric.h
   std::string_view yaml_files = {};                              // see AlgorithmConfig
   std::string_view (*mutant)(const std::any& config) = nullptr;  // the one that the options name
+  std::string_view file = {};  // This source file has registered it; see area.h.
 
   const AlgorithmConfig& options(const std::any& given) const { return view(given); }
   AlgorithmConfig& options(std::any& given) const {

@@ -137,7 +137,8 @@ class Consent(Case):
         self.assertFalse(self.has_started())
         verbs = [each["name"] for each in json.loads(self.command("help --json", 0))["commands"]]
         reading = {verb for verb in verbs if "--program " in self.command("help " + verb, 0)}
-        self.assertEqual(reading, {*refusing, "validate", "new"})  # new only writes the command
+        # No help lists fingerprints, and new only writes the command.
+        self.assertEqual(reading | {"fingerprints"}, {*refusing, "validate", "new"})
 
     def test_validate_checks_the_rest_of_the_file(self):
         self.cell(count=0)

@@ -323,7 +323,7 @@ class Series(unittest.TestCase):
         self.assertLess(formula_error(0.7, 400_000, answer={"recorded": [100] * 9 + [1100]}), 0.001)
 
     def test_every_policy_serves_prompts(self):
-        listed = simulator.ballast("list", "policies").stdout
+        listed = simulator.ballast("list", "policies", "--all").stdout
         names = re.findall(r"^ {0,2}(\w+)  ", listed, re.M)
         self.assertGreater(len(names), 40)
         options = {"zone_aware": {"zones": [0, 0, 1], "balancers": [1, 1]},
