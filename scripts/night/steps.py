@@ -269,14 +269,14 @@ def page(night, job):
 @step(3 * MINUTE)
 def diagnosis(night, job):
     """diagnosis must beat the plain methods"""
-    job.run("scripts/diagnosis", night.ballast)
+    job.run("scripts/reports/diagnosis", night.ballast)
 
 
 @step(10 * MINUTE)
 def routers(night, job):
     """the pictures and console blocks of scenarios/guide/explanation/inference.md"""
     install(job, "--plot")
-    job.run("scripts/inference_pictures.py", "--ballast", night.ballast,
+    job.run("scripts/reports/inference_pictures.py", "--ballast", night.ballast,
             "--out", night.out / "routers")
     job.run("python3", "tests/scenarios/run_blocks.py", night.ballast,
             "scenarios/guide/explanation/inference.md")
@@ -292,7 +292,8 @@ def curves(night, job):
 @step(20 * MINUTE)
 def paper(night, job):
     """published numbers, with the trials of the papers"""
-    job.run("scripts/paper", "--full", "--ballast", night.ballast, "--out", night.out / "paper.md")
+    job.run("scripts/reports/paper", "--full", "--ballast", night.ballast,
+            "--out", night.out / "paper.md")
 
 
 @step(46 * MINUTE, programs=("test_algorithms_balancing_oracles",))
@@ -368,7 +369,7 @@ def fuzzers(night, job):
 @step(35 * MINUTE)
 def coverage(night, job):
     """the share of each folder's lines that the tests run"""
-    job.run("scripts/coverage", "--out", night.out / "coverage")
+    job.run("scripts/reports/coverage", "--out", night.out / "coverage")
     return f"see {night.out / 'coverage/coverage.md'}"
 
 

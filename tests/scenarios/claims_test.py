@@ -51,7 +51,7 @@ class Claims(simulator.Case):
                 self.assertEqual(list(missed(self.summary(), conditions)), [])
 
     def test_no_scenario_expects_only_a_pass(self):
-        """The scenarios of papers are held to the published figures by scripts/paper, and those
+        """The scenarios of papers are held to their figures by scripts/reports/paper, and those
         of real libraries by their own tests."""
         names = {f"{path.parent.name}/{path.stem}" for path in ROOT.glob("scenarios/*/*.json")
                  if path.parent.name not in ("paper", "external")}

@@ -76,7 +76,7 @@ class Growth(simulator.Case):
         self.megabytes(65, **world, budget={"megabytes": 20})
 
     def test_each_scenario_of_the_script_is_valid(self):
-        script = runpy.run_path(str(simulator.ROOT / "scripts/growth"))
+        script = runpy.run_path(str(simulator.ROOT / "scripts/reports/growth"))
         for family in script["FAMILIES"].values():
             for dimension in script["DIMENSIONS"].values():
                 if scenario := dimension(family, script["FACTOR"]):

@@ -1,4 +1,4 @@
-"""scripts/paper: the published numbers come out, and where the world is another one they do not."""
+"""scripts/reports/paper: the published numbers come out, but not in another world."""
 import re
 import shutil
 import sys
@@ -14,7 +14,7 @@ pytestmark = pytest.mark.long
 
 
 def paper(*words, scenarios=None):
-    words = [sys.executable, str(ROOT / "scripts/paper"), "--ballast", BALLAST, *words]
+    words = [sys.executable, str(ROOT / "scripts/reports/paper"), "--ballast", BALLAST, *words]
     if scenarios:
         words += ["--scenarios", str(scenarios)]
     return simulator.call(*words, code=None, cwd=ROOT)

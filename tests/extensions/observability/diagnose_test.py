@@ -294,7 +294,7 @@ class Reruns(Case):
 
 
 class Scores(unittest.TestCase):
-    script = runpy.run_path(str(ROOT / "scripts/diagnosis"))
+    script = runpy.run_path(str(ROOT / "scripts/reports/diagnosis"))
 
     def test_accuracy(self):
         accuracy, places = self.script["accuracy"], "abcdefghijkl"

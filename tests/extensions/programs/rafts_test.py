@@ -67,7 +67,7 @@ class Rafts(simulator.Case):
 
     def test_the_published_table_is_true(self):
         programs = {"libraft 0.15": LIBRAFT, "etcd 3.4": ETCD}
-        done = simulator.call("scripts/counterexamples", "--ballast", BALLAST,
+        done = simulator.call("scripts/reports/counterexamples", "--ballast", BALLAST,
                               *map("=".join, programs.items()), cwd=ROOT)
         page = (ROOT / "results" / "external.md").read_text()
         self.assertEqual(columns(done.stdout, programs), columns(page, programs))

@@ -9,7 +9,7 @@ import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 DEBIANS = "/usr/bin/python3"
 if importlib.util.find_spec("matplotlib") is None and sys.executable != DEBIANS:
     subprocess.run([ROOT / "scripts/setup", "--plot"], check=True)

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Generates results/bugs.md from the output of `ballast bugs run --json`.
 
-  scripts/bugs_table.py all.json [clients.json ...] [shrunk.json] [other.json ...] > results/bugs.md
+  scripts/reports/bugs_table.py all.json [clients.json ...] [shrunk.json] [other.json ...]
+      > results/bugs.md
 
 The first file is a run with all checks. Further files may be runs with only the client checks, or
 with --shrink. Any other file that repeats earlier mutants compares profiles, the default one
@@ -77,7 +78,8 @@ def main():
                 ablations.append(run)
     seen = {bug["id"]: bug for run in clients for bug in run["bugs"]}
     print("# How soon sweeps find each mutant\n")
-    print(f"""Made by {everything['version']} with `scripts/bugs_table.py`. Each trial sweeps fresh
+    print(f"""Made by {everything['version']} with `scripts/reports/bugs_table.py`.
+Each trial sweeps fresh
 seeds under the default profile until it finds a violation or spends its budget of events. No fault
 is tailored to the mutant. "Events" is the median; (k/n) means that only k of n trials found the
 mutant. "Again" says whether every failing seed failed identically when it was repeated.

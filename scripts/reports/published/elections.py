@@ -149,7 +149,7 @@ def split_votes(ballast, full):
     runs = 10_000 if full else 1_500
     group = Group("split-votes", "Split votes and election times: closed forms",
                   "Dissertation, chapter 9, for timeouts of 1 to 2 and a fixed latency l. The "
-                  f"forms are evaluated exactly (scripts/published/formulas.py); {runs:,} "
+                  f"forms are evaluated exactly (scripts/reports/published/formulas.py); {runs:,} "
                   "simulated elections must agree within three standard deviations. The form for "
                   "election times assumes that all terms are alike. Terms after a split vote "
                   "differ, hence the tolerance of 3 %.")
@@ -157,7 +157,7 @@ def split_votes(ballast, full):
         name = f"n={count}, s={alive}, l={latency}"
         p = formulas.split_vote(count, alive, latency)
         group.fact(f"split votes, {name}: form", paper, as_printed(p, paper),
-                   as_printed(p, paper) == paper, "scripts/published/formulas.py")
+                   as_printed(p, paper) == paper, "scripts/reports/published/formulas.py")
         seconds = f"{round(float(latency) * 1000)}ms"
         rows = ballast.sweep("split_votes.json", runs,
                              {**servers(count, alive), "network.latency": seconds},
@@ -211,7 +211,7 @@ def election_times(group, ballast, runs):
         form = 300 * formulas.election_time(5, alive, Fraction(35, 300))
         name = f"election time, {5 - alive} failed, 300-600 ms, latency 35 ms"
         group.fact(f"{name}: form", str(paper), f"{float(form):.0f}", abs(form - paper) <= 1,
-                   "scripts/published/formulas.py")
+                   "scripts/reports/published/formulas.py")
         sample = milliseconds(ballast.sweep(file, runs, {"network.latency": "35ms"}),
                               "elected_ns")
         group.within(f"{name}: simulated", float(form), mean(sample), 0.03, ballast.commands[-1])

@@ -67,11 +67,12 @@ def aligned(group):
     return text
 
 
-def page(groups, version, command="scripts/paper --full"):
+def page(groups, version, command="scripts/reports/paper --full"):
     """results/paper.md."""
     text = (f"# Published numbers\n\nMade by `{command}` with {version}. Times are in "
             "milliseconds unless a row says otherwise. Each number of ours comes from the "
-            "command in its row; `scripts/paper` reads it from `runs.csv`, `history.jsonl` or "
+            "command in its row; `scripts/reports/paper` reads it from `runs.csv`, "
+            "`history.jsonl` or "
             "`trace.jsonl`.\n")
     for group in groups:
         text += f"\n## {group.title}\n\n{group.about}\n\n"
