@@ -100,10 +100,18 @@ class Embedder {
     replayed_name_ = name->text;
     service_times_ = Replay{file.requests}.service_times();
     put_in_place(*name, packed_value(file.requests));
+    const Position at = name->at;
+    // These options have done their work.
+    if (later.empty() && name != body) {
+      std::erase_if(body->children, [](const Value& each) {
+        return each.key == "key" || each.key == "servers" || each.key == "formats" ||
+               each.key == "workers";
+      });
+    }
     if (file.key_names.empty()) return;
     Value names{Value::Kind::array};
     names.key = "key_names";
-    names.at = names.key_at = name->at;
+    names.at = names.key_at = at;
     for (std::string& each : file.key_names)
       names.children.push_back({Value::Kind::string, false, std::move(each)});
     std::erase_if(workload->children, [&](const Value& old) { return old.key == names.key; });

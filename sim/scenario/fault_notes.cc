@@ -211,6 +211,31 @@ void note_coinciding_targets(const Scenario& s, Role role, const Notes& notes) {
                       *first, word, word));
 }
 
+// Notes the options that another option of the same fault leaves without an effect. A recorded
+// fault keeps the options from which it has drawn, beside what it drew.
+void note_overridden_options(const Scenario& s, const Fault& fault, const std::string& path,
+                             const Notes& notes) {
+  const bool is_recorded = fault.after_event || s.has_random_faults;
+  if (const auto* crash = fault.action.get_if<Crash>()) {
+    const Notes own = notes.within(path, *crash);
+    if (crash->refuse)
+      own.unused({"unflushed", "torn"},
+                 "a kill keeps all that was written; remove \"refuse\" for a power loss");
+    else if (crash->unflushed == decltype(crash->unflushed)::all && !is_recorded)
+      own.unused({"torn"}, "all unflushed records survive");
+    if (!crash->offsets.empty() && !is_recorded) own.unused({"stagger"}, "offsets gives the times");
+  } else if (const auto* swizzle = fault.action.get_if<Swizzle>()) {
+    if (!swizzle->spans || is_recorded) return;
+    notes.within(path, *swizzle).unused({"nodes", "share", "pairs"}, "spans lists every clog");
+    if (fault.lasts) notes.within(path, *swizzle).unused({"over"}, "spans lists every clog");
+  } else if (const auto* loop = fault.action.get_if<CrashLoop>(); loop && loop->times == 1) {
+    notes.within(path, *loop).unused({"up"}, "times is 1");
+  } else if (const auto* rollback = fault.action.get_if<Rollback>();
+             rollback && rollback->records) {
+    notes.within(path, *rollback).unused({"share"}, "records replaces it");
+  }
+}
+
 }  // namespace
 
 std::string why_lacking(Ability ability) {
@@ -258,12 +283,7 @@ void note_faults(const Scenario& s, const Notes& notes) {
                 "selects a role in the first group, which is no store; list the store first, and "
                 "name the front end in workload.target");
     }
-    if (const auto* crash = action.get_if<Crash>(); crash != nullptr && crash->refuse) {
-      const std::string path = formatted("faults.{}.crash", i);
-      notes.within(path, *crash)
-          .unused({"unflushed", "torn"},
-                  "a kill keeps all that was written; remove \"refuse\" for a power loss");
-    }
+    note_overridden_options(s, s.faults[i], setting, notes);
   }
 }
 

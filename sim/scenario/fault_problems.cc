@@ -1,6 +1,7 @@
 #include "sim/scenario/fault_problems.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 #include <utility>
 
@@ -54,6 +55,10 @@ class FaultValidator {
       if (write->records.size() != write->onto.size()) {
         wrong(ErrorCode::missing_key, fault.where,
               "misdirected_write: \"records\" and \"onto\" go together");
+      } else if (!std::ranges::equal(write->onto, write->records, std::less())) {
+        wrong(ErrorCode::conflict, fault.where,
+              R"(misdirected_write: a record lands on an earlier one, so "onto" must be )"
+              R"(below "records")");
       }
     } else if (const auto* fire = fault.action.get_if<FireTimer>()) {
       check_timer(fault, *fire);

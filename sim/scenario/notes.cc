@@ -137,6 +137,15 @@ void note_called_stores(const Scenario& s, const Notes& notes) {
   }
 }
 
+void note_group_commit(const Scenario& s, const DiskSpec& disk, const Notes& notes) {
+  const auto delays_flushes = [](const Fault& each) {
+    return each.action.is<SlowDisk>() || each.action.is<DiskStall>();
+  };
+  if (disk.flush.max() == Duration{} && !disk.bandwidth &&
+      std::ranges::none_of(s.faults, delays_flushes))
+    notes.unused({"group_commit"}, "a flush takes no time; set flush");
+}
+
 void note_groups(const Scenario& s, const Notes& notes) {
   const Mentions mentions(s);
   PeerViews views(s);
@@ -152,6 +161,8 @@ void note_groups(const Scenario& s, const Notes& notes) {
       own.within("disk", *group.disk, s.disk)
           .unused({"flush", "bandwidth", "group_commit"},
                   std::string(algorithm.name) + " keeps nothing on disk");
+    } else if (group.disk) {
+      note_group_commit(s, *group.disk, own.within("disk", *group.disk, s.disk));
     }
     if (is_never_called(s, group, is_named)) {
       notes.add(
@@ -167,6 +178,9 @@ void note_groups(const Scenario& s, const Notes& notes) {
   if (!uses_common_disk) {
     notes.within("disk", s.disk)
         .unused({"flush", "bandwidth", "group_commit"}, "no group writes to this disk");
+  } else if (std::ranges::none_of(s.groups,
+                                  [](const NodeGroup& each) { return each.disk.has_value(); })) {
+    note_group_commit(s, s.disk, notes.within("disk", s.disk));
   }
   note_resources(s, notes);
   if (const AlgorithmInfo* detector = s.detector.algorithm) {
@@ -257,10 +271,34 @@ void note_keys(const Workload& workload, const Notes& notes) {
   }
 }
 
+// The settings of keys, recordings and routes that the rest of the scenario gives nothing to
+// decide.
+void note_idle_choices(const Scenario& s, const Notes& notes) {
+  const Workload& workload = *s.workload;
+  if (workload.script && s.dialect() == nullptr && !s.has_random_faults) {
+    if (workload.key_names.empty() && workload.keys != Workload{}.keys)
+      notes.add("keys_beside_script", "keys", "chooses no key: the script lists every request");
+    if (!workload.key_names.empty() &&
+        std::ranges::none_of(s.reached_from(s.workload_target()), &NodeGroup::forwards) &&
+        !has_tiers(s))
+      notes.no_effect("key_names", "no request passes a balancer that could hash them");
+  }
+  if (const auto* replay = std::get_if<Replay>(&workload.arrivals)) {
+    notes.within("arrivals.replay", *replay)
+        .unused({"key", "workers", "servers", "formats"},
+                "it says how to read a file, and requests names none");
+  }
+  if (s.workload_target().count == 1 && operations_of(workload) == std::vector{Operation::work})
+    notes.unused({"sticky"}, "the target has only one node");
+  else if (s.server_count() == 1 && !s.has_random_faults)
+    notes.unused({"sticky", "spread_reads"}, "there is only one server");
+}
+
 void note_workload(const Scenario& s, const Notes& scenario_notes) {
   if (s.has_template()) return;  // Its validation refuses the settings of clients.
   const Workload& workload = *s.workload;
   const Notes notes = scenario_notes.within("workload", workload);
+  note_idle_choices(s, notes);
   if (workload.script) {
     notes.unused({"arrivals", "popularity", "stop"}, "the script lists every request");
     if (!workload.jobs) notes.unused({"start"}, "the script lists every request");
@@ -420,6 +458,16 @@ void note_network_options(const Scenario& s, const Notes& notes) {
         Option{"tcp_timeout", s.network.tcp_timeout != usual.tcp_timeout, Ability::tcp}}) {
     if (option.is_set && !s.any_has(option.needs))
       notes.no_effect(option.key, why_lacking(option.needs));
+  }
+  const bool has_datagrams = s.any_has(Ability::datagrams);
+  for (std::size_t i = 0; i < s.network.links.size(); ++i) {
+    const LinkSpec& link = s.network.links[i];
+    if (link.duplicate && (link.transport ? link.transport : s.network.transport) == Transport::tcp)
+      notes.no_effect(formatted("links.{}.duplicate", i), why_lacking(Ability::datagrams));
+  }
+  for (std::size_t i = 0; i < s.network.messages.size(); ++i) {
+    if (s.network.messages[i].copy && !has_datagrams)
+      notes.no_effect(formatted("messages.{}.copy", i), why_lacking(Ability::datagrams));
   }
 }
 
