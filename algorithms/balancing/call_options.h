@@ -38,7 +38,7 @@ struct CallOptions : RetryOptions {
   static constexpr auto fields = Fields{
       field("to", &CallOptions::to,
             "The group to call: endpoints, a balancer or a store. A call goes to a random node, "
-            "without health checks, and a retry to the next one. Once a store has redirected a "
+            "without health checks, and a retry to any other one. Once a store has redirected a "
             "call, calls follow its leader.")
           .needed(),
       field("operation", &CallOptions::operation,

@@ -143,6 +143,9 @@ void Caller::end_call(Call& call, bool succeeded, Step<Endpoint>& step) {
 void Caller::begin_attempt(Call& call, Step<Endpoint>& step) {
   const Dependency& dependency = dependencies_[call.dependency];
   const CallOptions& options = *dependency.options;
+  // A retry goes to any other server, so that all of them share the load of a dead one.
+  if (call.history.picks > 0 && !dependency.follows_leader && options.servers.size() > 2)
+    call.next_server += step.choose(options.servers.size() - 1);
   const NodeId server = dependency.follows_leader
                             ? dependency.leader.node()
                             : options.servers[call.next_server++ % options.servers.size()];

@@ -41,7 +41,10 @@ class ServerChooser {
   ServerChooser(const Workload& workload, std::uint32_t client, std::vector<NodeId> targets,
                 std::uint32_t server_count, bool has_interchangeable_servers);
 
-  void reseed(std::uint64_t seed) { random_ = Stream(seed, Purpose::retry, client_index_); }
+  void reseed(std::uint64_t seed) {
+    random_ = Stream(seed, Purpose::retry, client_index_);
+    retry_random_ = Stream(seed, Purpose::retry, ~std::uint64_t{client_index_});
+  }
 
   std::uint32_t target_count() const { return static_cast<std::uint32_t>(targets_.size()); }
   // Returns nothing for a node that is not a target.
@@ -74,9 +77,10 @@ class ServerChooser {
   }
   // Call this only for a retry that is really sent. Otherwise note_failure() would skip a server
   // that was never asked.
-  void move_to_next_target(RequestRoute& route) const {
+  void move_to_next_target(RequestRoute& route) {
     route.node_behind_proxy = {};
-    route.current_target = route.chosen_target = next_target(route);
+    route.current_target = route.chosen_target =
+        route.is_spread ? any_other_target(route) : next_target(route);
   }
   // Points the route at the `leader` that the server `from` has named. Returns false, and changes
   // nothing, if `leader` is not a server.
@@ -114,6 +118,11 @@ class ServerChooser {
     const std::uint32_t next = target_after(route.chosen_target);
     return next == route.current_target ? target_after(next) : next;
   }
+  // If all retries went to the next target, that one would get the whole load of a dead neighbour.
+  std::uint32_t any_other_target(const RequestRoute& route) {
+    return target_after(route.current_target +
+                        static_cast<std::uint32_t>(retry_random_.below(target_count() - 1)));
+  }
   void prefer(NodeId node) {
     if (targets_[preferred_target_] != node)
       preferred_target_ = index_of(node).value_or(preferred_target_);
@@ -127,6 +136,7 @@ class ServerChooser {
   bool spreads_jobs_;
   std::uint32_t preferred_target_ = 0;
   Stream random_;
+  Stream retry_random_;  // With a stream of their own, retries move no other job.
 };
 
 }  // namespace ballast

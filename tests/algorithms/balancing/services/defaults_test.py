@@ -26,6 +26,15 @@ def test_jobs_are_spread_unless_the_client_is_sticky(sticky, servers):
     assert all(abs(count - 2000 / servers) < 100 for count in counts.values())
 
 
+@pytest.mark.parametrize("front, retries", [
+    ({}, {"attempts": 2}),
+    ({"api": endpoint(calls=[{"to": "web"} | TWICE])}, {"target": "api"})])
+def test_the_survivors_share_the_retries_from_a_dead_server(front, retries):
+    counts = arrivals_by_node(Run({"web": endpoint(count=4)} | front, "messages",
+                                  workload=LOAD | retries, faults=[{"at": "0s", "crash": 1}]))
+    assert all(abs(counts[node] - 2000 / 3) < 110 for node in ("n2", "n3", "n4"))
+
+
 def test_the_parts_of_a_job_go_to_different_servers():
     run = Run({"web": endpoint(count=4, concurrency=1)},
               workload={"script": [{"at": "1s", "work": {}}], "fan_out": 4})
