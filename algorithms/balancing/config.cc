@@ -56,7 +56,11 @@ void note_health(const BalancerConfig& config, const Notes& notes) {
   if (config.max_fails == 0) notes.unused({"fail_timeout"}, "max_fails is 0");
 }
 
-void note_outlier(const OutlierOptions& outlier, const Notes& notes) {
+void note_outlier(const OutlierOptions& outlier, std::size_t endpoints, const Notes& notes) {
+  if (outlier.rule == EjectionRule::within_share && endpoints > 0 &&
+      outlier.max_share < Ratio{1, endpoints})
+    notes.add("no_ejection_allowed", "max_share",
+              formatted("is less than one of the {} servers, so none is ever ejected", endpoints));
   if (outlier.deviations.is_zero()) notes.unused({"min_requests"}, "deviations is 0");
   if (!outlier.failure_share.is_zero()) return;
   notes.unused({"failure_min_requests"}, "failure_share is 0");
@@ -418,7 +422,8 @@ void BalancerConfig::notes(const Peers& peers, Notes notes) const {
         formatted("is {}, no more than the mean service time, so many requests are sent twice",
                   hedge->delay));
   }
-  if (outlier) note_outlier(*outlier, notes.within("outlier", *outlier));
+  if (outlier)
+    note_outlier(*outlier, endpoints_of(peers).size(), notes.within("outlier", *outlier));
   if (sidecar_members.size() == endpoints_of(peers).size()) {
     notes.unused({"cancel"},
                  "only an endpoint, an inference server or a balancer can cancel a request");

@@ -1,4 +1,4 @@
-// Names two rules that operators seldom expect, in a run in which they have affected jobs.
+// Names the rules that operators seldom expect, in a run in which they have affected jobs.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +19,8 @@ class DecidingDefaults final : public OperationListener {
  private:
   RunView run_;
   NodeId silent_peer_;  // A job has first timed out at this node while it was without power.
+  NodeId dead_target_;  // A client has first lost a job at this server of several, which was down.
+  std::uint64_t errors_not_retried_ = 0;
   std::uint64_t ended_jobs_ = 0;
   std::uint64_t slow_jobs_ = 0;  // These have taken longer than workload.retry_after.
 };

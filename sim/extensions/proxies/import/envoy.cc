@@ -62,7 +62,7 @@ constexpr std::array differences{
     Difference{"outlier_detection.base_ejection_time",
                "after many ejections, the time may shrink later than in Envoy", Matters::never},
     Difference{"circuit_breakers.thresholds.max_requests",
-               "a request also counts while it waits for its retry", Matters::never},
+               "a request also counts while it waits for its retry", Matters::under_faults},
     Difference{"circuit_breakers.thresholds.max_connections",
                "a request waits for any host, where Envoy picks one first", Matters::under_faults},
     Difference{"circuit_breakers.thresholds.max_pending_requests",

@@ -115,6 +115,23 @@ def test_retries_of_jobs_that_are_only_slow_are_named(service, is_named):
     assert ("slow_jobs_retried" in codes_of(run.summary["findings"])) == is_named
 
 
+@pytest.mark.parametrize("code, fault, surprising, plain", [
+    ("errors_not_retried", "fail_requests", {"attempts": 3}, {}),
+    ("clients_without_health_checks", "crash", {}, {"sticky": True})])
+def test_what_a_client_does_not_do_is_named(code, fault, surprising, plain):
+    for workload in surprising, plain:
+        run = Run({"web": endpoint(count=2)}, "none", workload=LOAD | workload,
+                  faults=[{"at": "1s", fault: 1}])
+        assert (code in codes_of(run.summary["findings"])) == (workload is surprising)
+
+
+@pytest.mark.parametrize("servers", [9, 10])
+def test_a_share_that_allows_no_ejection_is_named(servers):
+    run = Run({"lb": balancer("web", outlier={"rule": "within_share"}),
+               "web": endpoint(count=servers)}, "none", workload=LOAD)
+    assert ("no_ejection_allowed" in codes_of(run.summary["notes"])) == (servers < 10)
+
+
 def test_a_sweep_does_not_blame_a_client_that_spreads_a_job_over_broken_servers():
     write({"web": endpoint(count=4)}, workload={"arrivals": {"poisson": "50/s"}, "fan_out": 4},
           network={"latency": "1ms"})
