@@ -193,7 +193,8 @@ FailureRuns runs_of_failure(const Repro& given, const std::string& path,
   const bool is_shrunk = name == "shrunk.repro.json" ||
                          (name == "repro.json" && fs::exists(folder / original_folder, ignored));
   if (!is_folder && !is_shrunk) return {{failing_schedule(given)}, {path}};
-  if (folder.filename() == original_folder) folder = folder.parent_path();
+  if (fs::canonical(folder / ".", ignored).filename() == original_folder)
+    folder = (folder / "..").lexically_normal();
   const fs::path original = folder / original_folder;
   FailureRuns runs;
   const auto add = [&](const Repro& run, const fs::path& file) {
