@@ -14,7 +14,7 @@ EXCLUDED = {
         "*.unsafe_quorums", "*.excuse_clock_faults", "two_phase_commit.heuristic_abort"],
     "lies outside the fault model: disks forget or lie, or damage goes unnoticed": [
         "faults.wipe", "faults.rollback", "faults.lying_disk", "faults.bit_rot",
-        "faults.misdirected_write", "faults.crash.torn=undetected", "faults.corrupt.detected"],
+        "faults.crash.torn=undetected", "faults.corrupt.detected"],
     "states a demand of the user, which correct code need not meet": [
         "check", "expect", "pager.expect"],
     "runs a program, which is not known to be correct": [

@@ -15,7 +15,7 @@ NETWORK = {"partition", "isolate", "cut", "bridge", "flap", "latency", "loss", "
 LOAD = {"rate", "double_submit"}
 SHADES = {"network": "#8C8C8C", "load": "#56B4E9", "node": "#E69F00"}
 # Faults without a duration.
-MOMENTARY = {"restart", "clock_jump", "wipe", "rollback", "bit_rot", "misdirected_write",
+MOMENTARY = {"restart", "clock_jump", "wipe", "rollback", "bit_rot",
              "fire_timer", "crash_loop", "administer", "reset_connection", "rolling_restart"}
 COMMON = {"at", "for", "after_event", "id", "after", "delay", "when", "every", "optional",
           "bounded"}

@@ -138,7 +138,6 @@ WakeDelay begin(const WriteError& error, FaultContext& context);
 WakeDelay begin(const DiskFull& full, FaultContext& context);
 WakeDelay begin(const LyingDisk& lying, FaultContext& context);
 WakeDelay begin(const BitRot& rot, FaultContext& context);
-WakeDelay begin(const MisdirectedWrite& write, FaultContext& context);
 WakeDelay begin(const ClockStrobe& strobe, FaultContext& context);
 WakeDelay begin(const ClockFreeze& freeze, FaultContext& context);
 WakeDelay begin(const StallThread& stall, FaultContext& context);

@@ -35,12 +35,4 @@ WakeDelay begin(const BitRot& rot, FaultContext& context) {
   return std::nullopt;
 }
 
-WakeDelay begin(const MisdirectedWrite& write, FaultContext& context) {
-  const std::vector<NodeId> nodes = nodes_of(write.nodes);
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
-    context.world.misdirect(nodes[i], write.records[i], write.onto[i], write.on_recovery);
-  }
-  return std::nullopt;
-}
-
 }  // namespace ballast

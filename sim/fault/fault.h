@@ -31,27 +31,26 @@ struct FaultKinds {
 };
 
 // Lists every kind of fault. A FaultAction holds a value of one of them.
-using AnyFault =
-    FaultKinds<Partition, Isolate, Cut, Bridge, Flap, Crash, Restart, Pause, SlowDisk, ClockJump,
-               ClockDrift,
-               // partitions by their shape
-               LinksOnly, Split, DropInbound, DropOutbound, MajoritiesRing, Chain, Star,
-               ConstrainedElection, OldLeaderBridge, TwoLeaf,
-               // conditions of links
-               LinkDelay, LinkLoss, LinkDuplicate, LinkReplay, LinkReorder, LinkCorrupt, LinkClog,
-               LinkBandwidth, Swizzle,
-               // processes, disks, clocks and clients
-               CrashAtWrite, CrashLoop, SlowNode, Wipe, Rollback, FireTimer, DiskStall, WriteError,
-               DiskFull, LyingDisk, BitRot, MisdirectedWrite, ClockStrobe, ClockFreeze, LateTimers,
-               RateChange, DoubleSubmit, Administer, StallThread,
-               // links between routers
-               LinkDown,
-               // connections
-               ResetConnection,
-               // planned restarts
-               GracefulStop, RollingRestart,
-               // gray failures
-               FailRequests>;
+using AnyFault = FaultKinds<Partition, Isolate, Cut, Bridge, Flap, Crash, Restart, Pause, SlowDisk,
+                            ClockJump, ClockDrift,
+                            // partitions by their shape
+                            LinksOnly, Split, DropInbound, DropOutbound, MajoritiesRing, Chain,
+                            Star, ConstrainedElection, OldLeaderBridge, TwoLeaf,
+                            // conditions of links
+                            LinkDelay, LinkLoss, LinkDuplicate, LinkReplay, LinkReorder,
+                            LinkCorrupt, LinkClog, LinkBandwidth, Swizzle,
+                            // processes, disks, clocks and clients
+                            CrashAtWrite, CrashLoop, SlowNode, Wipe, Rollback, FireTimer, DiskStall,
+                            WriteError, DiskFull, LyingDisk, BitRot, ClockStrobe, ClockFreeze,
+                            LateTimers, RateChange, DoubleSubmit, Administer, StallThread,
+                            // links between routers
+                            LinkDown,
+                            // connections
+                            ResetConnection,
+                            // planned restarts
+                            GracefulStop, RollingRestart,
+                            // gray failures
+                            FailRequests>;
 
 template <class T>
 concept FaultKind = (AnyFault::index_of<T> < AnyFault::names.size());

@@ -12,11 +12,10 @@ std::uint64_t stored_records(NodeId node, const World& world) {
   return world.machine(node).disk.durable() - world.process(node).first_record();
 }
 
-// Keeps the nodes with at least `records` durable records. Returns false if there are none.
-bool keep_nodes_with_records(Selector& selector, std::uint64_t records, const World& world) {
-  std::erase_if(selector.parts, [&](const Selector::Part& part) {
-    return stored_records(part.node, world) < records;
-  });
+// Keeps the nodes with a durable record. Returns false if there are none.
+bool keep_nodes_with_records(Selector& selector, const World& world) {
+  std::erase_if(selector.parts,
+                [&](const Selector::Part& part) { return stored_records(part.node, world) == 0; });
   return !selector.parts.empty();
 }
 
@@ -24,27 +23,10 @@ bool keep_nodes_with_records(Selector& selector, std::uint64_t records, const Wo
 // replay, are kept, and there must be one for each node.
 bool draw_choices(BitRot& rot, const World& world, Stream& random) {
   if (!rot.records.empty()) return rot.records.size() == rot.nodes.parts.size();
-  if (!keep_nodes_with_records(rot.nodes, 1, world)) return false;
+  if (!keep_nodes_with_records(rot.nodes, world)) return false;
   for (const NodeId node : nodes_of(rot.nodes)) {
     rot.records.push_back(world.process(node).first_record() +
                           random.below(stored_records(node, world)));
-  }
-  return true;
-}
-
-bool draw_choices(MisdirectedWrite& write, const World& world, Stream& random) {
-  if (!write.records.empty() || !write.onto.empty()) {
-    const std::size_t count = write.nodes.parts.size();
-    return write.records.size() == count && write.onto.size() == count;
-  }
-  // A record lands on an earlier one, so a node needs two.
-  if (!keep_nodes_with_records(write.nodes, 2, world)) return false;
-  for (const NodeId node : nodes_of(write.nodes)) {
-    const std::uint64_t first = world.process(node).first_record();
-    const std::uint64_t onto = random.below(stored_records(node, world) - 1);
-    write.onto.push_back(first + onto);
-    write.records.push_back(first + onto + 1 +
-                            random.below(stored_records(node, world) - 1 - onto));
   }
   return true;
 }

@@ -116,36 +116,4 @@ struct BitRot {
   bool is_outside_fault_model() const { return on_recovery != Finding::refuse || !bounded; }
 };
 
-struct MisdirectedWrite {
-  Selector nodes;
-  Finding on_recovery = Finding::refuse;
-  std::vector<std::uint64_t> records{};
-  std::vector<std::uint64_t> onto{};  // These are the indices of the overwritten records.
-  bool bounded = true;                // The run damages the disks of at most a minority.
-  static constexpr std::string_view name = "misdirected_write";
-  static constexpr FaultProperties properties{.hits_machine = true,
-                                              .needs = FaultNeeds::durable_record,
-                                              .ability = Ability::disk,
-                                              .instant = true};
-  static constexpr std::string_view doc =
-      "On each node, a durable record was written over an earlier one, which damages both. The "
-      "damage shows only when the node recovers from a crash. Waits for a node that has two "
-      "durable records. Has no duration.";
-  static constexpr auto fields =
-      Fields{field("nodes", &MisdirectedWrite::nodes, "The affected nodes.").needed(),
-             field("on_recovery", &MisdirectedWrite::on_recovery,
-                   "The effect on recovery: the node detects the damage and stays down (refuse); "
-                   "it truncates the journal before the earlier record (truncate); or it recovers "
-                   "the later record in place of the earlier one, and the journal ends where the "
-                   "later one belonged (undetected). The last two are outside the fault model."),
-             field("records", &MisdirectedWrite::records,
-                   "The index of the misdirected record on each node, from 0, in ascending order "
-                   "of the nodes. Random by default."),
-             field("onto", &MisdirectedWrite::onto,
-                   "The index of the overwritten record on each node. Random by default."),
-             field("bounded", &MisdirectedWrite::bounded,
-                   "Whether to spare nodes so that a run damages at most a minority.")};
-  bool is_outside_fault_model() const { return on_recovery != Finding::refuse || !bounded; }
-};
-
 }  // namespace ballast

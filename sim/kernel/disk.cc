@@ -146,17 +146,6 @@ bool Disk::rot(const Journal& journal, std::uint64_t record, Finding finding, St
   return true;
 }
 
-bool Disk::misdirect(const Journal& journal, std::uint64_t record, std::uint64_t onto,
-                     Finding finding) {
-  if (record >= durable_ || onto >= record || onto < journal.process.first_record()) return false;
-  mark(onto, finding);
-  if (finding != Finding::undetected) return true;
-  journal.process.overwrite_record(onto, record);
-  mark(record, Finding::truncate);
-  ++journal.counts.records_mutated;
-  return true;
-}
-
 bool Disk::roll_back(const Journal& journal, std::uint64_t keep) {
   // The records before a snapshot are gone, so a rollback keeps the snapshot or wipes the disk.
   if (keep > 0) keep = std::max(keep, journal.process.first_record() + 1);

@@ -60,7 +60,6 @@ class Disk {
 
   // --- Damage; see the functions of World. Each returns whether it has changed anything. ---
   bool rot(const Journal& journal, std::uint64_t record, Finding finding, Stream draws);
-  bool misdirect(const Journal& journal, std::uint64_t record, std::uint64_t onto, Finding finding);
   bool roll_back(const Journal& journal, std::uint64_t keep);
   // A recovery cuts the journal at damage of the kind Finding::truncate.
   bool cut_at_damage(const Journal& journal);

@@ -156,9 +156,6 @@ class World {
   // Corrupts a durable record, counted from 0. The damage shows only when the node recovers.
   // Returns false, and does nothing, if the record is not durable.
   bool rot(NodeId node, std::uint64_t record, Finding finding);
-  // Writes `record` over the earlier record `onto`, which damages both. If this is undetected, the
-  // node recovers `record` in place of `onto`, and the journal ends where `record` belonged.
-  bool misdirect(NodeId node, std::uint64_t record, std::uint64_t onto, Finding finding);
   // Reverts the disk to its first `keep` records; 0 wipes it. REQUIRES that the node is down.
   void roll_back(NodeId node, std::uint64_t keep);
 

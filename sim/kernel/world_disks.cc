@@ -40,12 +40,6 @@ bool World::rot(NodeId id, std::uint64_t record, Finding finding) {
   return true;
 }
 
-bool World::misdirect(NodeId id, std::uint64_t record, std::uint64_t onto, Finding finding) {
-  if (!at(id).disk.misdirect(journal_of(at(id)), record, onto, finding)) return false;
-  event_context().report_damage(id, onto, "overwritten");
-  return true;
-}
-
 void World::roll_back(NodeId id, std::uint64_t keep) {
   Machine& node = at(id);
   SIM_ASSERT(!node.is_up(), "a disk is rolled back only while its node is down");

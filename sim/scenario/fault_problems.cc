@@ -1,7 +1,6 @@
 #include "sim/scenario/fault_problems.h"
 
 #include <algorithm>
-#include <functional>
 #include <set>
 #include <utility>
 
@@ -49,17 +48,6 @@ class FaultValidator {
       check_for_each(fault, "offsets", crash->offsets.size(), crash->nodes);
     } else if (const auto* rot = fault.action.get_if<BitRot>()) {
       check_for_each(fault, "records", rot->records.size(), rot->nodes);
-    } else if (const auto* write = fault.action.get_if<MisdirectedWrite>()) {
-      check_for_each(fault, "records", write->records.size(), write->nodes);
-      check_for_each(fault, "onto", write->onto.size(), write->nodes);
-      if (write->records.size() != write->onto.size()) {
-        wrong(ErrorCode::missing_key, fault.where,
-              "misdirected_write: \"records\" and \"onto\" go together");
-      } else if (!std::ranges::equal(write->onto, write->records, std::less())) {
-        wrong(ErrorCode::conflict, fault.where,
-              R"(misdirected_write: a record lands on an earlier one, so "onto" must be )"
-              R"(below "records")");
-      }
     } else if (const auto* fire = fault.action.get_if<FireTimer>()) {
       check_timer(fault, *fire);
     } else if (const auto* rolling = fault.action.get_if<RollingRestart>()) {

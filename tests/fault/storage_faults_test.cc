@@ -184,34 +184,6 @@ TEST_CASE("bit rot waits for a durable record") {
   CHECK(rot.records == std::vector<std::uint64_t>{0});
 }
 
-TEST_CASE("a misdirected write damages two records") {
-  const auto misdirected = [](Finding on_recovery) {
-    return Writing(
-        {fault(75_ms, MisdirectedWrite{only({n1}), on_recovery, {4}, {1}}), crash_at(95_ms)});
-  };
-  Writing refused = misdirected(Finding::refuse);
-  refused.run_until(100_ms);
-  CHECK(!refused.world().is_up(n1));
-  CHECK(refused.acted().starts_refused == 1);
-
-  Writing truncated = misdirected(Finding::truncate);
-  truncated.run_until(96_ms);
-  CHECK(truncated.recovered() == up_to(1));
-
-  Writing swapped = misdirected(Finding::undetected);
-  swapped.run_until(96_ms);
-  CHECK(swapped.recovered() == std::vector<std::uint64_t>{1, 5, 3, 4});
-  CHECK(swapped.fault_record().outside_model);
-
-  Writing drawn({fault(15_ms, MisdirectedWrite{only({n1})})});
-  drawn.run_until(19_ms);
-  CHECK(drawn.fixture.injector.is_waiting());  // the fault needs two durable records
-  drawn.run_until(20_ms);
-  const auto& write = drawn.fault_record().fault.action.get<MisdirectedWrite>();
-  CHECK(write.onto == std::vector<std::uint64_t>{0});
-  CHECK(write.records == std::vector<std::uint64_t>{1});
-}
-
 TEST_CASE("bounded damage hits a minority and never more in one run") {
   std::vector<Fault> schedule;
   for (const NodeId node : {n3, n4, n5, n3}) {

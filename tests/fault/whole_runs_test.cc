@@ -88,7 +88,6 @@ TEST_CASE("correct algorithms are safe under all faults within their model" * ne
     { "at": "1200ms", "pause": { "nodes": "any", "clock_jump": false }, "for": "200ms" },
     { "at": "1300ms", "crash": { "nodes": "all", "unflushed": "prefix" }, "for": "50ms" },
     { "at": "1500ms", "bit_rot": "any" },
-    { "at": "1600ms", "misdirected_write": "any" },
     { "at": "1700ms", "crash": "all", "for": "20ms" })";
   NodeFaultCounts sum;
   for (const std::string algorithm : {"raft", "paxos"}) {
@@ -266,7 +265,6 @@ TEST_CASE("a recorded schedule reproduces the run, including its random choices"
       "stagger": "80ms" }, "for": "250ms" },
     { "at": "600ms", "late_timers": "any", "for": "500ms" },
     { "at": "900ms", "bit_rot": { "nodes": "follower", "on_recovery": "truncate" } },
-    { "at": "950ms", "misdirected_write": "follower" },
     { "at": "980ms", "fire_timer": "follower" },
     { "at": "1s", "wipe": ["leader", "any", "any"], "for": "100ms" },
     { "at": "1400ms", "crash": "all", "for": "20ms" })";

@@ -31,8 +31,8 @@ VALUES = {
     "between": [["east", "west"], ["east", "north"]],
     "cut.from": [[1, 2, 3], 1], "cut.to": [[4, 5], 4],
     "clock_drift.ppm": [200_000, -200_000],
-    **dict.fromkeys(["bit_rot.records", "misdirected_write.records"], [[5, 5, 5], [9, 9, 9]]),
-    "onto": [[1, 1, 1], [3, 3, 3]], "offsets": [["1ms"] * 3, ["90ms"] * 3],
+    "bit_rot.records": [[5, 5, 5], [9, 9, 9]],
+    "offsets": [["1ms"] * 3, ["90ms"] * 3],
     "swizzle.share": ["1", "1/2"], "trace_block": [512, 1000], "input_length": [1024, 600],
     "spans.begin": ["0s", "100ms"],
     "links.to": [2, 3], "messages.to": [2, 3], "edges.b": [2, 3],
@@ -130,7 +130,6 @@ FAULT_OPTIONS = {
     "crash": [{"nodes": "all", "refuse": True}, {"nodes": [1, 2, 3]}],
     "split": [{"sizes": "uniform"}], "fire_timer": [{"nodes": "all", "timer": "election"}],
     "clog": [{"nodes": 1}], "bit_rot": [{"nodes": [1, 2, 3]}],
-    "misdirected_write": [{"nodes": [1, 2, 3], "records": [5, 5, 5], "onto": [1, 1, 1]}],
     "administer": [{"nodes": "leader", "node": 2}]}
 # The trigger `after` follows the first two. The others show what the disks hold, and what is down.
 OTHER_FAULTS = [{"id": "early", "at": "500ms", "pause": 5, "for": "50ms"},

@@ -44,7 +44,6 @@ def requests_sent():
 
 @pytest.mark.parametrize("fault", [
     {"at": "1s", "delay": "1s", "crash": 1}, {"every": "1s", "delay": "1s", "crash": 1},
-    {"at": "1s", "misdirected_write": {"nodes": 1, "records": [1], "onto": [5]}},
     *({"every": {"exponential": "1s"}, "per_node": True, shape: {"nodes": "db"}}
       for shape in ("split", "chain", "ring", "star", "two_leaf"))])
 def test_a_key_that_cannot_act_is_refused(fault):

@@ -235,9 +235,6 @@ class ProgramNode final : public Process {
     return corrupt_body(journal_[index - dropped_].body, Corruptible::Of::record, which,
                         draws.next());
   }
-  void overwrite_record(std::uint64_t onto, std::uint64_t from) override {
-    journal_[onto - dropped_] = journal_[from - dropped_];
-  }
   std::string_view record_name(std::uint64_t index) const override {
     return journal_[index - dropped_].type;
   }

@@ -126,10 +126,6 @@ class Hosted final : public Process {
   bool mutate_record(std::uint64_t index, Stream& draws) override {
     return corrupt_record(journal_.edit(index - dropped_), draws);
   }
-  void overwrite_record(std::uint64_t onto, std::uint64_t from) override {
-    typename P::Record copy = journal_[from - dropped_];
-    journal_.edit(onto - dropped_) = std::move(copy);
-  }
 
   FailureCause overload([[maybe_unused]] std::uint64_t queued) const override {
     if constexpr (requires { &P::is_overloaded; }) {

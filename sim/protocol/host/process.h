@@ -121,8 +121,6 @@ class Process {
   virtual std::uint64_t bytes_held() const { return 0; }
   // Silently corrupts one field of a record. Returns false if no field can change.
   virtual bool mutate_record(std::uint64_t, Stream&) { return false; }
-  // Overwrites the record at the first index with the record at the second.
-  virtual void overwrite_record(std::uint64_t, std::uint64_t) {}
   // Whether the process has its state from before the last crash. Always true if that state is on
   // disk. A diskless algorithm returns false from a crash until it has recovered from its peers.
   virtual bool remembers() const { return true; }

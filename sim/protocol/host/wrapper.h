@@ -52,9 +52,6 @@ class ProcessWrapper : public Process {
   bool mutate_record(std::uint64_t index, Stream& draws) override {
     return inner_->mutate_record(index, draws);
   }
-  void overwrite_record(std::uint64_t onto, std::uint64_t from) override {
-    inner_->overwrite_record(onto, from);
-  }
   bool remembers() const override { return inner_->remembers(); }
   void set_load(const Load& load) override { inner_->set_load(load); }
   std::optional<std::uint32_t> degrade(const Degradation& degradation, Time monotonic) override {
