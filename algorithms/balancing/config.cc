@@ -480,6 +480,8 @@ std::vector<TimeoutOption> EndpointConfig::timeouts(const Peers& peers) const {
 
 void EndpointConfig::notes(const Peers& peers, Notes notes) const {
   if (calls.empty()) notes.unused({"async"}, "the endpoint has no calls");
+  if (!peers.has_tcp)
+    notes.unused({"keepalive_timeout"}, R"(the network needs "transport": "tcp")");
   for (std::size_t i = 0; i < calls.size(); ++i) {
     const Notes own = notes.within(formatted("calls.{}", i), calls[i]);
     calls[i].notes(own);

@@ -79,6 +79,7 @@ struct Peers {
   std::string_view job_model = {};          // of the workload; empty for none
   std::vector<Operation> never_asked = {};  // no client or group asks the own group for these
   std::uint32_t clients = 0;
+  bool has_tcp = false;
   bool has_one_key = false;           // All requests that the workload draws have the same key.
   bool gets_retried_updates = false;  // from the clients
   bool has_slow_disk = false;         // a flush of the own group takes longer than a message

@@ -48,6 +48,7 @@ const Peers& peers_for_notes(const Scenario& s, const NodeGroup& group, bool is_
   peers.duration = s.duration;
   if (s.workload) peers.job_model = s.workload->jobs.name();
   peers.clients = s.client_count();
+  peers.has_tcp = s.network.uses(Transport::tcp);
   peers.has_one_key = s.workload && s.workload->keys == 1 && !s.workload->script &&
                       !s.workload->jobs && !s.workload->has_fresh_keys();
   peers.value_size = s.workload ? s.workload->value_size : 0;

@@ -66,7 +66,8 @@ def test_each_of_the_sixty_keys_is_valid_where_its_table_puts_it():
         "workload": {}, "faults": [{"at": "1s", "crash": 1}]}))
     zones = 'network.zones=[{"name": "east", "nodes": 1}, {"name": "west", "nodes": 2}]'
     # Each table has the ways to set one of its keys.
-    ways = [[["%s=%s"]], [["nodes.db.%s=%s"], ["nodes.lb.%s=%s"], ["nodes.own.%s=%s"]],
+    ways = [[["%s=%s"]], [["nodes.db.%s=%s"], ["nodes.lb.%s=%s"],
+                          ["workload=null", 'nodes={"own": {"%s": %s}}']],
             [[f"nodes.{group}.config.%s=%s"] for group in ("db", "lb", "web")],
             [[zones, "network.%s=%s"]],
             [["workload.%s=%s"], ["workload.target=lb", "workload.%s=%s"]],

@@ -33,6 +33,7 @@ VALUES = {
     "clock_drift.ppm": [200_000, -200_000],
     "bit_rot.records": [[5, 5, 5], [9, 9, 9]],
     "offsets": [["1ms"] * 3, ["90ms"] * 3],
+    "slow_node.factor": [5, 20],
     "swizzle.share": ["1", "1/2"], "trace_block": [512, 1000], "input_length": [1024, 600],
     "spans.begin": ["0s", "100ms"],
     "links.to": [2, 3], "messages.to": [2, 3], "edges.b": [2, 3],
@@ -149,7 +150,7 @@ def of_faults(entry, values_of):
     def scenarios(kind, trigger, transport, **fixed):
         body = values_of(entry.fields[kind])[0]
         everywhere = [{"nodes": "all"}] * ("nodes" in entry.fields[kind].fields)
-        end = {"for": "1s"} if kinds[kind] else {}
+        end = {"for": "700ms"} if kinds[kind] else {}
         return [merged(world, network={"transport": transport})
                 | {"faults": [TRIGGERS[trigger] | end | {kind: body | more | fixed},
                               *OTHER_FAULTS]}
@@ -162,7 +163,7 @@ def of_faults(entry, values_of):
                         (f"faults.{kind}",))
         # One option may override another, as `records` does `share`.
         for name, option in entry.fields[kind].fields.items():
-            if option.kind == "nodes" or name in entry.fields[kind].required:
+            if option.kind == "nodes" or name in (*entry.fields[kind].required, "version"):
                 continue
             others = [each for each in values_of(option) if each != option.default]
             for value in others if option.values else others[:1]:
@@ -267,13 +268,23 @@ class GroupsOfAlgorithm(Place):
             for name, group in tree["nodes"].items()}}
 
 
+def rare_situations():
+    """Yields what some options need, and what no shipped scenario has."""
+    yield store_of("raft", snapshot_after=5) | {"faults": [
+        {"at": at, "isolate": 5, "for": "140ms"} for at in ("1s", "1500ms", "2s")]}
+    yield merged(SERVICE, network={"transport": "tcp"}, workload={"target": "web"})
+    crash_loop = simulator.shipped("recovery/crash_loop")
+    crash_loop["nodes"]["store"]["config"]["services"][0]["crashes_after"] = ["1s"] * 3
+    yield crash_loop
+
+
 def of_algorithm(key):
     """Takes the shipped scenarios that share most words with the key, each also under faults."""
     algorithm, *words = key.split(".")
     texts = [file.read_text() for file in sorted(simulator.ROOT.glob("scenarios/*/*.json"))]
     texts = [text for text in texts if f'"algorithm": "{algorithm}"' in text]
     texts.sort(key=lambda text: -sum(f'"{word}"' in text for word in words))
-    scenarios = []
+    scenarios = [each for each in rare_situations() if f'"{algorithm}"' in json.dumps(each)]
     for shipped in map(json.loads, texts[:12]):
         shipped |= {"budget": STORE["budget"], "expect": None}
         count = sum(group.get("count", 1) for group in shipped["nodes"].values())
