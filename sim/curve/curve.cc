@@ -61,6 +61,18 @@ CapacityGain gain_of(const Upgrade& upgrade, const CurveLine& before, const Curv
   return gain;
 }
 
+// Twice the speed and twice the workers gain the same, and chance should not choose between them.
+// So the bottleneck is the first upgrade whose capacity lies within the precision of the highest.
+void rank_gains(std::vector<CapacityGain>& gains, Ratio precision) {
+  std::uint64_t most = 0;
+  for (const CapacityGain& each : gains) most = std::max(most, each.percent);
+  const auto first = std::ranges::find_if(gains, [&](const CapacityGain& each) {
+    return each.percent > 0 && most - each.percent <= precision.of(100 + most);
+  });
+  if (first != gains.end()) first->is_bottleneck = true;
+  std::ranges::stable_sort(gains, std::greater{}, &CapacityGain::percent);
+}
+
 class CurveMeasurer {
  public:
   CurveMeasurer(const std::vector<Scenario>& variants, const SeedList& seeds,
@@ -215,8 +227,9 @@ class CurveMeasurer {
         lines_[line].gains.push_back(gain);
       }
     }
-    for (CurveLine& line : lines_)
-      std::ranges::stable_sort(line.gains, std::greater{}, &CapacityGain::percent);
+    for (CurveLine& line : lines_) {
+      if (line.bottleneck() == nullptr) rank_gains(line.gains, options_.precision);
+    }
   }
 
   const std::vector<Scenario>& variants_;
@@ -257,7 +270,8 @@ const CurvePoint* CurveLine::at_limit() const {
 }
 
 const CapacityGain* CurveLine::bottleneck() const {
-  return gains.empty() || gains.front().percent == 0 ? nullptr : &gains.front();
+  const auto found = std::ranges::find_if(gains, &CapacityGain::is_bottleneck);
+  return found == gains.end() ? nullptr : &*found;
 }
 
 std::vector<CurveLine> measure_curves(const std::vector<Scenario>& variants, const SeedList& seeds,

@@ -44,6 +44,7 @@ struct CapacityGain {
   std::optional<std::int64_t> high = {};
   // This resource is full at the new capacity, as in "workers of mid". It is empty if none is.
   std::string full_resource = {};
+  bool is_bottleneck = false;
 };
 
 // The highest load that clearly meets the objective, also after fresh seeds have joined its point.
@@ -87,8 +88,8 @@ struct CurveLine {
   const CurvePoint* heaviest() const;
   // Where the limit shows: heaviest(), or the overloaded point after it if the loads were given.
   const CurvePoint* at_limit() const;
-  // The upgrade that gains most; null if none gains anything. Several groups are upgraded together
-  // only if no single one helps.
+  // The upgrade that gains most, within the precision; null if none gains anything. Several groups
+  // are upgraded together only if no single one helps.
   const CapacityGain* bottleneck() const;
 };
 
