@@ -18,6 +18,8 @@ EXCLUDED = {
     "states a demand of the user, which correct code need not meet": [
         "check", "expect", "pager.expect"],
     "runs a program, which is not known to be correct": [
+        "known_failures", "nodes.never_logs", "workload.template", "workload.at_once",
+        "workload.awaits_setup", "workload.script.custom",
         "nodes.program", "nodes.directory", "nodes.protocol", "nodes.timeout",
         "nodes.check_determinism", "nodes.environment", "nodes.threads", "nodes.server",
         *(f"nodes.{key}" for key in """files hosts ready roles facts highlight client max_timeout

@@ -49,10 +49,10 @@ struct Timed {
 };
 
 inline Timed timed(const Scenario& scenario, bool check) {
-  RunOptions options;
-  options.check = check;
+  RunDemands demands = demands_of(scenario);
+  demands.checks = check;
   const double begun = seconds();
-  Timed result{0, run(scenario, options)};
+  Timed result{0, run(scenario, demands)};
   result.seconds = seconds() - begun;
   return result;
 }

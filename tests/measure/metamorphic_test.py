@@ -30,7 +30,7 @@ def answer(summary):
 
 def test_names_do_not_matter(number):
     scenario = everyday.scenario(number)
-    renamed = json.loads(json.dumps(scenario).replace('"db"', '"zz"').replace('"lb"', '"aa"'))
+    renamed = json.loads(json.dumps(scenario).replace('"db', '"zz').replace('"lb"', '"aa"'))
     assert answer(everyday.run(renamed)) == answer(everyday.run(scenario))
 
 
