@@ -161,9 +161,11 @@ def of_faults(entry, values_of):
         for transport in TRANSPORTS:
             yield Place(f"{kind} over {transport}", scenarios(kind, "at", transport), ("faults",),
                         (f"faults.{kind}",))
-        # One option may override another, as `records` does `share`.
+        # One option may override another, as `records` does `share`. A version needs a real server,
+        # and whether a command acts is up to the algorithm; see known-limits.md.
+        skipped = *entry.fields[kind].required, "version", "command"
         for name, option in entry.fields[kind].fields.items():
-            if option.kind == "nodes" or name in (*entry.fields[kind].required, "version"):
+            if option.kind == "nodes" or name in skipped:
                 continue
             others = [each for each in values_of(option) if each != option.default]
             for value in others if option.values else others[:1]:
@@ -270,8 +272,8 @@ class GroupsOfAlgorithm(Place):
 
 def rare_situations():
     """Yields what some options need, and what no shipped scenario has."""
-    yield store_of("raft", snapshot_after=5) | {"faults": [
-        {"at": at, "isolate": 5, "for": "140ms"} for at in ("1s", "1500ms", "2s")]}
+    yield store_of("raft", snapshot_after=20, snapshot_size=1000) | {"faults": [
+        {"at": at, "crash": "follower", "for": "400ms"} for at in ("500ms", "1500ms")]}
     yield merged(SERVICE, network={"transport": "tcp"}, workload={"target": "web"})
     crash_loop = simulator.shipped("recovery/crash_loop")
     crash_loop["nodes"]["store"]["config"]["services"][0]["crashes_after"] = ["1s"] * 3

@@ -176,6 +176,8 @@ void Config::notes(const Peers& peers, Notes notes) const {
     constexpr std::string_view why = "snapshot_after is 0, so no node takes a snapshot";
     notes.unused({"snapshot_size", "chunk_size"}, why);
     if (!is_product) notes.unused({"trailing_entries", "compaction_pause"}, why);
+  } else if (!is_product && !has_data(peers.value_size)) {
+    notes.unused({"compaction_pause"}, "a snapshot has no chunks; set snapshot_size");
   }
 }
 
