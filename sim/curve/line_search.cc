@@ -20,10 +20,11 @@ constexpr std::uint64_t first_latencies_near_capacity = 60;
 // Over long links, most open requests are only on their way, so that rule has a limit.
 constexpr std::uint64_t max_requests_near_capacity = 20'000;
 constexpr std::uint64_t least_few_runs = 3;
-// The next four hold at the default precision. They grow with the inverse square of it.
+// The next five hold at the default precision. They grow with the inverse square of it.
 constexpr std::uint64_t least_boundary_requests = 24'000;  // in all runs of a load
 // The runs of one load stop growing before they have more events than this, over six seeds.
 constexpr std::uint64_t max_boundary_events = 4'000'000;
+constexpr std::uint64_t max_events_for_bursts = 12'000'000;
 constexpr std::uint64_t max_latency_events = 1'000'000;
 constexpr std::uint64_t max_runs_with_faults = 24;
 
@@ -420,7 +421,12 @@ bool LineSearch::narrow(Boundary& boundary) {
   if (want_clear_neighbours(boundary, known)) return true;
   if (!has_gap) boundary.is_imprecise = !is_clear(inner.point.*boundary.claim);
   if (!boundary.is_imprecise && !has_collapsed(known)) return false;
-  if (!recedes(boundary) && !inner.is_settled_overload && may_grow(inner, max_boundary_events)) {
+  // Near the capacity, timeouts come in rare bursts: behind one huge job, or in a collapse. Only
+  // long runs see enough of those. Admission control refuses far more evenly.
+  const bool has_rare_bursts =
+      &boundary == &capacity_ && outer.point.failed > 0 && outer.point.refused == 0;
+  if (!recedes(boundary) && !inner.is_settled_overload &&
+      may_grow(inner, has_rare_bursts ? max_events_for_bursts : max_boundary_events)) {
     boundary.effort = std::max(boundary.effort, inner.effort) + 1;
     return narrow(boundary);
   }
