@@ -79,7 +79,7 @@ function partsTable(title, heading, rows, amount) {
   const percent = (share) => `${Number((100 * share).toPrecision(3))} %`;
   return rows.length > 0 && [element("h2", title),
     table("rows.grid", ["", heading, "share", "top server"], rows.map((row) => [row.text,
-      amount(row), [bar(row.share), ` ${percent(row.share)}`],
+      amount(row), percent(row.share),
       row.top_server && `${row.top_server}: ${percent(row.top_share)}`]))];
 }
 
