@@ -5,7 +5,7 @@ import random
 import pytest
 
 from notes import notes_in
-from service_runs import MS, Run, balancer, command, endpoint, write
+from service_runs import MS, Run, balancer, endpoint
 
 pytestmark = pytest.mark.area
 
