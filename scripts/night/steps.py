@@ -204,6 +204,12 @@ def calibration(night, job):
     return f"{job.grow(check, 60, most=2000):,} comparisons of each kind"
 
 
+@step(20 * MINUTE)
+def precision(night, job):
+    """curves must keep their promises on a hundred random systems"""
+    pytest(job, night.ballast, "curve/calibration_test.py", BALLAST_RANDOM="4001..4100")
+
+
 @step(3 * MINUTE)
 def etcd(night, job):
     """Raft with `like` must have the downtime of the real etcd"""
