@@ -100,36 +100,93 @@ std::string placed(const std::string& words, std::string_view trace) {
   return place.empty() ? words : words + " (at " + excerpt(place) + ")";
 }
 
-// Returns the log from the first of its entries with this level on, without the time before that.
-std::string_view from_first_entry(std::string_view log, std::string_view level) {
-  static const Regex entry(R"((?:^|\s)(\[?(DEBUG|INFO|WARN|WARNING|ERROR|FATAL|PANIC))\W)");
-  for (std::string_view rest = log; !rest.empty();) {
-    const auto found = entry.search(take_line(rest));
-    if (found && (*found)[2] == level) return {(*found)[1].begin(), log.end()};
-  }
-  return {};
+// How surely a line says what went wrong, in ascending order.
+enum class Severity : std::uint8_t { harmless, complaint, error, fatal, panic };
+
+struct Entry {
+  Severity severity = Severity::harmless;
+  std::string_view text;  // It begins after the time, if the line begins with one.
+};
+
+Severity severity_of_level(std::string_view level) {
+  static const Regex panic("(?i)panic");
+  static const Regex fatal("(?i)fatal|ftl|crit|critical|emerg|alert|c|f");
+  static const Regex error("(?i)error|err|severe|e");
+  if (panic.matches(level)) return Severity::panic;
+  if (fatal.matches(level)) return Severity::fatal;
+  return error.matches(level) ? Severity::error : Severity::harmless;
 }
 
-// A server logs why it gives up, and then often that it shuts down. So this puts the first entry of
-// the worst level in `tail` before the last line. Both are parts of one log.
-std::string with_first_error(std::string_view tail, std::string_view last) {
-  static const Regex exception_of_java(R"([\w.]+(Exception|Error)(: .*)?)");
-  for (const std::string_view level : {"PANIC", "FATAL", "ERROR"}) {
-    std::string_view rest = from_first_entry(tail, level);
-    if (rest.empty()) continue;
-    std::string_view quoted = take_line(rest);
-    std::string words(quoted);
-    if (const std::string_view next = take_line(rest); exception_of_java.matches(next))
-      words.append(": ").append(quoted = next);
-    return excerpt(words) + (last.data() > quoted.data() ? " ... " + excerpt(last) : "");
+// The first level in a line counts, so that "INFO no ERROR yet" is harmless. In each pattern, group
+// 1 is where the quote begins, and group 2 is the level.
+Entry entry_of(std::string_view line) {
+  static const Regex formats[] = {
+      Regex(R"re(((?:"level": ?"|\blevel=)(\w+)))re"),  // JSON and logfmt
+      Regex(R"(^(([IWEF])\d{4} \d\d:))"),               // glog
+      Regex(R"(\d (([DINWEC]) \| ))"),                  // etcd before 3.5
+      Regex(R"((?:^|\s)(\[?(TRACE|DEBUG|DBG|INFO|INF|NOTICE|LOG|WARN|WARNING|WRN|)"
+            R"(ERROR|ERR|SEVERE|FATAL|FTL|CRITICAL|CRIT|ALERT|EMERG|PANIC))\W)"),
+      Regex(R"((\[(debug|info|notice|warn|error|crit|alert|emerg)\]))"),  // nginx
+      Regex(R"((?i)^((?:==> |[\w./-]+: )?(error|fatal))\b)")};            // command lines
+  static const Regex complaint(
+      R"((?i)\b(error|failed|failure|cannot|can't|could not|unable to|invalid|corrupt\w*)\b)");
+  for (const Regex& format : formats) {
+    if (const auto found = format.search(line))
+      return {severity_of_level((*found)[2]), {(*found)[1].begin(), line.end()}};
   }
-  return excerpt(last);
+  return {complaint.search(line) ? Severity::complaint : Severity::harmless, line};
+}
+
+// Returns the lines that may say what went wrong. A program that prints its usage with each error
+// would otherwise always end with the same words, so only the heading of a usage text stays, and
+// only if it is the first thing that the program printed in its last step.
+std::vector<std::string_view> telling_lines(std::string_view log, const char* last_step) {
+  static const Regex usage(R"((?i)^usage( of \S+)?:)");
+  std::vector<std::string_view> lines;
+  for (bool is_in_usage = false; !log.empty();) {
+    const std::string_view line = take_line(log);
+    if (line.empty() || is_trailer(line)) continue;
+    const bool begins_usage = usage.search(line).has_value();
+    is_in_usage = begins_usage || (is_in_usage && (is_indented(line) || line.ends_with(':') ||
+                                                   opens_with(line, {"-", "Use \"", "Run '"})));
+    if (!is_in_usage || (begins_usage && (lines.empty() || line.data() == last_step)))
+      lines.push_back(line);
+  }
+  return lines;
+}
+
+// A server logs why it gives up, and then often that it shuts down. So this puts the worst entry
+// before the last line. Among equally bad ones, the first of the last step has probably caused the
+// others. Before that step, the server may have got over an error, so the latest one counts, and a
+// mere complaint does not.
+std::string worst_and_last_line(std::string_view log, std::size_t size_of_last_step) {
+  static const Regex exception_of_java(R"([\w.]+(Exception|Error)(: .*)?)");
+  const char* const last_step = log.data() + (log.size() - size_of_last_step);
+  const std::vector<std::string_view> lines = telling_lines(log, last_step);
+  if (lines.empty()) return {};
+  std::size_t last = lines.size() - 1;
+  while (last > 0 && is_indented(lines[last])) --last;
+  Entry worst;
+  std::size_t quoted = 0;
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    const Entry entry = entry_of(lines[i]);
+    const Severity least = lines[i].data() >= last_step ? Severity::complaint : Severity::error;
+    if (entry.severity < std::max(least, worst.severity)) continue;
+    if (entry.severity == worst.severity && worst.text.data() >= last_step) continue;
+    worst = entry;
+    quoted = i;
+  }
+  if (worst.severity == Severity::harmless) return excerpt(lines[last]);
+  std::string words(worst.text);
+  if (quoted + 1 < lines.size() && exception_of_java.matches(lines[quoted + 1]))
+    words.append(": ").append(lines[++quoted]);
+  return excerpt(words) + (last > quoted ? " ... " + excerpt(lines[last]) : "");
 }
 
 }  // namespace
 
 std::string last_words(std::string_view log, std::size_t size_of_last_step) {
-  const std::string_view last_step = log.substr(log.size() - size_of_last_step);
+  const std::string_view whole_log = log;
   // Python shows the causes first, and each exception after its indented frames.
   std::size_t python = log.rfind("Traceback (most recent call last):\n");
   if (python == none) python = log.rfind("  File \"");  // a syntax error has no traceback
@@ -140,7 +197,6 @@ std::string last_words(std::string_view log, std::size_t size_of_last_step) {
     if (!rest.empty()) return placed(message({}, rest), log.substr(python));
   }
   const bool is_node = log.find("\nNode.js v") != none;
-  std::string_view last;
   while (!log.empty()) {
     const std::string_view line = take_line(log);
     if (line.starts_with("SUMMARY: ")) return excerpt(line);  // a sanitizer
@@ -156,9 +212,26 @@ std::string last_words(std::string_view log, std::size_t size_of_last_step) {
       return placed(message(line, log), log);
     }
     if (is_node && is_underline(line)) return placed(message({}, log), log);
-    if (!line.empty() && !is_trailer(line) && (last.empty() || !is_indented(line))) last = line;
   }
-  return with_first_error(last_step, last);
+  return worst_and_last_line(whole_log, size_of_last_step);
+}
+
+void RecentOutput::add(Time now, std::string output) {
+  constexpr std::size_t max_bytes = 128'000;
+  if (!steps_.empty() && steps_.back().output.empty()) steps_.pop_back();
+  for (; bytes_ > max_bytes && steps_.size() > 1; steps_.pop_front())
+    bytes_ -= steps_.front().output.size();
+  bytes_ += output.size();
+  steps_.push_back({now, std::move(output)});
+}
+
+std::string RecentOutput::last_words_since(Time since) const {
+  std::string recent, all;
+  for (const Step& step : steps_) {
+    all += step.output;
+    if (step.at > since) recent += step.output;
+  }
+  return all.empty() ? "" : last_words(recent.empty() ? all : recent, steps_.back().output.size());
 }
 
 }  // namespace ballast::external

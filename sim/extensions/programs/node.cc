@@ -91,6 +91,7 @@ class ProgramNode final : public Process {
         write_json(w.key("setup"), settings_.site->setup_for_start(context.self, settings_,
                                                                    versions_on_disk_, version_));
       }
+      write_survived_gaps(w);
       if (versions_on_disk_ != std::set{version_}) w.member("new_version", version_);
       versions_on_disk_ = {version_};
       started_versions_.insert(version_);
@@ -181,6 +182,7 @@ class ProgramNode final : public Process {
     report.warnings.insert(report_.warnings.begin(), report_.warnings.end());
     report.executed.insert(report_.executed.begin(), report_.executed.end());
     report.uses_udp |= report_.uses_udp;
+    report.survived_gaps.insert(report_.survived_gaps.begin(), report_.survived_gaps.end());
     report.tallies.add(report_.tallies);
     std::ranges::move(file_losses(), std::back_inserter(report.file_losses));
     for (const auto* files : {&conversation_.read_files(), &settings_.program->files()})
@@ -278,6 +280,13 @@ class ProgramNode final : public Process {
 
  private:
   const ServerSpec* server() const { return settings_.program->server(); }
+
+  void write_survived_gaps(JsonWriter& w) const {
+    std::vector<std::string> gaps;
+    std::ranges::set_union(settings_.survived_gaps, report_.survived_gaps,
+                           std::back_inserter(gaps));
+    if (!gaps.empty()) write_json(w.key("survived_gaps"), gaps);
+  }
 
   // Returns the losses so far, with the files marked that were opened since the last of them.
   std::vector<FileLoss> file_losses() const {
@@ -393,6 +402,8 @@ class ProgramNode final : public Process {
                                get(each, "message").text);
     }
     for (const Value& each : get(report, "executed").children) report_.executed.insert(each.text);
+    for (const Value& each : get(report, "survived_gaps").children)
+      report_.survived_gaps.insert(each.text);
     report_.uses_udp |= get(report, "uses_udp").truth;
     report_bytes_ += std::string_view(R"(,"report":)").size() + to_json(report).size();
   }

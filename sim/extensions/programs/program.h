@@ -130,6 +130,7 @@ struct Settings : AlgorithmConfig {
   Value options{Value::Kind::object};
   bool check_determinism = false;
   KnownFailures known_failures;
+  std::set<std::string> survived_gaps;  // The trial start has shown these; see host/gaps.h.
   // If the workload is a template, this is set, and holds the commands that the node has.
   std::optional<std::vector<TemplateCommand>> commands;
   std::string groups = "{}";         // JSON, for `boot`

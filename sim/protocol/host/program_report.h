@@ -41,6 +41,8 @@ struct ProgramReport {
   std::set<std::string> read_files;
   // If this is set after the first start, sweeps also duplicate and reorder datagrams.
   bool uses_udp = false;
+  // The nodes have asked for these features, which Ballast lacks, and have done without them.
+  std::set<std::string> survived_gaps;
   std::vector<FileLoss> file_losses;  // They are in the order of the run.
 };
 

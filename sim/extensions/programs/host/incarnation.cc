@@ -67,8 +67,8 @@ HostedIncarnation::HostedIncarnation(const Launch& launch, const Value& boot)
              read_changes(get(get(boot, "machine"), "cache")),
              member_as<std::vector<FileAttributes>>(get(boot, "machine"), "attributes")),
       sockets_({static_cast<std::uint32_t>(self_)}, setup_.addresses, seed_of(boot)),
-      program_(with_command(launch, setup_), seed_of(boot), setup_, files_, real_files_, sockets_) {
-}
+      program_(with_command(launch, setup_), seed_of(boot), setup_, files_, real_files_, sockets_),
+      gaps_(member_as<std::vector<std::string>>(get(boot, "machine"), "survived_gaps")) {}
 
 bool HostedIncarnation::absorbs(const Value& event) {
   wall_ = saturating_add(Time{number_at(event, "now")}, lead_);
@@ -101,20 +101,25 @@ bool HostedIncarnation::absorbs(const Value& event) {
 }
 
 std::string HostedIncarnation::run() try {
-  if (is_thawing_) return {};
-  return program_.run(wall_, monotonic_, std::exchange(wakes_, false));
-} catch (const ProgramError& error) {
-  if (error.rule == program_ended && !is_stop(error))
-    excuse_after_unknown_call("it ended" + error.ending);
+  if (gaps_.was_ready()) note_ready();
+  std::string output =
+      is_thawing_ ? std::string() : program_.run(wall_, monotonic_, std::exchange(wakes_, false));
+  note_gaps();
+  return output;
+} catch (const ProgramError&) {
+  note_gaps();
   throw;
 }
 
-void HostedIncarnation::excuse_after_unknown_call(const std::string& failure) const {
-  const std::set<std::string>& calls = program_.unknown_calls();
-  if (calls.empty()) return;
-  throw ProgramError{not_covered,
-                     formatted(": it had asked in vain for {}, and then {}",
-                               joined(std::vector(calls.begin(), calls.end())), failure)};
+void HostedIncarnation::note_gaps() {
+  denied_ = program_.take_denied();
+  gaps_.note_asked(denied_, monotonic_);
+}
+
+std::string HostedIncarnation::excuse(const std::string& failure,
+                                      std::string_view last_words) const {
+  const std::string gaps = gaps_.suspects(last_words);
+  return gaps.empty() ? "" : formatted(": it had asked in vain for {}, and then {}", gaps, failure);
 }
 
 bool HostedIncarnation::is_stop(const ProgramError& error) const {
@@ -155,7 +160,7 @@ void HostedIncarnation::write_effects(JsonWriter& effects) {
 void HostedIncarnation::write_members(JsonWriter& answer) {
   report_.uses_udp = sockets_.uses_udp() && !std::exchange(has_reported_udp_, true);
   if (report_.is_used.empty() && report_.warnings.empty() && report_.executed.empty() &&
-      !report_.uses_udp)
+      report_.survived_gaps.empty() && !report_.uses_udp)
     return;
   answer.key("report").begin_object();
   if (report_.uses_udp) answer.member("uses_udp", true);
@@ -165,6 +170,8 @@ void HostedIncarnation::write_members(JsonWriter& answer) {
   for (const Note& warning : report_.warnings) write_json(answer, warning);
   answer.end_array().key("executed").begin_array();
   for (const std::string& path : report_.executed) answer.value(utf8(path));
+  answer.end_array().key("survived_gaps").begin_array();
+  for (const std::string& gap : report_.survived_gaps) answer.value(gap);
   answer.end_array().end_object();
   report_ = {};
 }

@@ -9,6 +9,7 @@
 
 #include "sim/base/json_writer.h"
 #include "sim/extensions/programs/channel.h"
+#include "sim/extensions/programs/host/gaps.h"
 #include "sim/extensions/programs/host/stepper.h"
 
 namespace ballast::external {
@@ -29,14 +30,17 @@ class HostedIncarnation {
     wakes_ = is_stopping_ = true;
   }
   bool is_stopping() const { return is_stopping_; }
-  // Returns whether this error of run() is only the end that SIGTERM has asked for. If so, a
-  // failing exit code is added to the report.
+  // Whether this error of run() is only the end that SIGTERM has asked for.
+  bool is_stop(const ProgramError& error) const;
+  // Returns the same. For such an end, a failing exit code is added to the report.
   bool accept_as_stop(const ProgramError& error);
   // Runs the program until it has used its input and waits. Returns the whole lines that it wrote.
   std::string run();
-  // A system call that only Ballast lacks may be the cause of a program's end. So if the program
-  // has made one, this throws an error that leaves the run inconclusive. `failure` is a clause.
-  void excuse_after_unknown_call(const std::string& failure) const;
+  // The program is alive and ready; see gaps.h.
+  void note_ready() { report_.survived_gaps.merge(gaps_.note_ready(monotonic_)); }
+  // If a gap may have caused a failure, returns the detail of an error that leaves the run
+  // inconclusive. Otherwise the result is empty. `failure` is a clause, such as "it ended".
+  std::string excuse(const std::string& failure, std::string_view last_words) const;
   // Ends the step: writes the incarnation's own effects into an open array.
   void write_effects(JsonWriter& effects);
   // Writes the member "report" of the answer, if the step has added to that.
@@ -51,7 +55,9 @@ class HostedIncarnation {
   std::map<std::size_t, std::int64_t> take_streams_of_lines() {
     return program_.take_streams_of_lines();
   }
-  std::set<std::string> take_denied() { return program_.take_denied(); }
+  // The gaps that the program has met in the last run().
+  const std::set<std::string>& denied() const { return denied_; }
+  Time now() const { return monotonic_; }
   SocketTable& sockets() { return sockets_; }
   std::string take_output() { return program_.take_output(); }
   std::optional<Duration> sleep() const { return program_.sleep(); }
@@ -67,7 +73,7 @@ class HostedIncarnation {
   std::string cache();
 
  private:
-  bool is_stop(const ProgramError& error) const;
+  void note_gaps();
 
   std::int64_t self_;
   Duration uptime_;  // of the machine, at the boot
@@ -78,6 +84,8 @@ class HostedIncarnation {
   FileCache files_;
   SocketTable sockets_;
   Stepper program_;
+  Gaps gaps_;
+  std::set<std::string> denied_;
   Time wall_, monotonic_;
   bool wakes_ = false;
   bool is_stopping_ = false;

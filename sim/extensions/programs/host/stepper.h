@@ -43,9 +43,8 @@ class Stepper {
   std::vector<SdkMessage> take_sdk_messages() {
     return sdk_folder_ ? sdk_folder_->take() : sdk_messages_.take();
   }
-  // What the program has asked for and the host lacks, such as "the system call acct".
-  const std::set<std::string>& unknown_calls() const { return unknown_calls_; }
-  // Returns those of them that it has asked for since the last call.
+  // Returns what the program has asked for since the last call and the host lacks, such as "the
+  // system call acct".
   std::set<std::string> take_denied() { return std::exchange(recently_denied_, {}); }
 
   // Each sync that writes something gets the next ticket, and its thread waits for one of these

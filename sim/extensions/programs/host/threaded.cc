@@ -45,8 +45,12 @@ class ThreadedChannel final : public Channel {
     }
     log_ = incarnation_->take_log();
     return answer_;
-  } catch (const ProgramError&) {
+  } catch (const ProgramError& error) {
     log_ = incarnation_ ? incarnation_->take_log() : "";
+    if (incarnation_ && error.rule == program_ended && !incarnation_->is_stop(error)) {
+      const std::string excuse = incarnation_->excuse("it ended" + error.ending, error.quote);
+      if (!excuse.empty()) throw ProgramError{not_covered, excuse};
+    }
     throw;
   }
 
@@ -100,6 +104,7 @@ class ThreadedChannel final : public Channel {
     incarnation_.reset();
     incarnation_.emplace(launch_, event);
     incarnation_->queue_line(hello_);
+    incarnation_->note_ready();  // A program has no sign that its start is over.
     has_greeted_ = false;
     take(event, "machine");
     for (Value& member : event.children) {

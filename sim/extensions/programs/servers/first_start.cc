@@ -240,6 +240,9 @@ std::optional<Duration> await_servers(Scenario& scenario, Reader& r) {
     if (!group.program) continue;
     const ProgramReport& report = start.ready_report_of(group.name);
     group.program->digest += digest_of_files(report.executed);
+    settings_of(group.config)->survived_gaps = report.survived_gaps;
+    for (NodeVariant& variant : group.variants)
+      settings_of(variant.config)->survived_gaps = report.survived_gaps;
     if (report.uses_udp) group.abilities.add(Ability::datagrams);
   }
   constexpr Duration unit{100'000'000};

@@ -108,6 +108,7 @@ class ServerChannel final : public Channel {
     incarnation_.emplace(launch, event);
     seen_ = {};
     seen_.is_ready = spec_.ready.is_at_once;
+    if (seen_.is_ready) incarnation_->note_ready();  // Being ready then says nothing about a gap.
     commands_ = {};
     seen_.new_version = get(get(event, "machine"), "new_version").text;
   } catch (ProgramError& error) {
@@ -130,12 +131,17 @@ class ServerChannel final : public Channel {
     return own;
   }
 
+  // All that a server has logged during its start may explain why that start has failed.
+  std::string present_last_words() const {
+    const Time now = incarnation_->now();
+    return seen_.recent_output.last_words_since(seen_.is_ready ? now - longest_shutdown : Time{-1});
+  }
+
   // Returns the node's output, also if it ends or the host stops it.
   std::string run(JsonWriter& w) try {
     std::string output = incarnation_->run();
     streams_of_lines_ = incarnation_->take_streams_of_lines();
-    std::string& last = seen_.last_output += servers_part_of(output);
-    if (last.size() > 64 * longest_log_line) last.erase(0, last.size() / 2);
+    seen_.recent_output.add(incarnation_->now(), servers_part_of(output));
     return output;
   } catch (const ProgramError& error) {
     if (error.rule == not_covered || error.rule == changes_real_file) {
@@ -148,11 +154,15 @@ class ServerChannel final : public Channel {
     seen_.has_ended = true;
     std::string output = incarnation_->take_output();
     streams_of_lines_ = incarnation_->take_streams_of_lines();
-    const std::string own = servers_part_of(output);
-    const std::string words = last_words(seen_.last_output + own, own.size());
+    seen_.recent_output.add(incarnation_->now(), servers_part_of(output));
+    const std::string words = present_last_words();
+    const std::string ending = error.ending + (words.empty() ? "" : ": " + words);
     static const Regex file_of_kernel(R"((^|[\s'"(])/(proc|sys)/)");
     if (incarnation_->accept_as_stop(error)) {
       w.member("stopped", true);
+    } else if (const std::string excuse = incarnation_->excuse("it ended" + ending, words);
+               !excuse.empty()) {
+      w.member("refused", excuse);
     } else if (file_of_kernel.search(words)) {
       w.member("refused",
                ": a node has only a part of /proc and /sys, and it ended with: " + words);
@@ -164,7 +174,7 @@ class ServerChannel final : public Channel {
                                                    "only the first version gets a trial start",
                                                    visible(seen_.new_version))));
     }
-    w.member("ended", error.ending + (words.empty() ? "" : ": " + words));
+    w.member("ended", ending);
     w.member("last_words", words.empty() ? error.quote : words);
     return output;
   }
@@ -195,6 +205,7 @@ class ServerChannel final : public Channel {
     incarnation_->write_effects(w);
     for (const std::string& file : incarnation_->take_opened_files()) note_use(unopened(file));
     watch_port();
+    watch_readiness();
     const std::vector<CommandEnd> ends = commands_.take_ends();
     incarnation_->write_members(w.end_array().key("log").raw(log));
     if (!ends.empty()) write_json(w.key("command_ends"), ends);
@@ -204,10 +215,6 @@ class ServerChannel final : public Channel {
       for (const auto& [name, line] : std::exchange(forbidden_, {})) w.member(name, line);
       w.end_object();
     }
-    const ReadySpec& ready = spec_.ready;
-    if (!seen_.is_ready && (seen_.has_ready_line || ready.log.empty()))
-      seen_.is_ready = (seen_.has_ready_line && ready.port == 0) ||
-                       incarnation_->sockets().listens_on(ready.port);
     w.key("state").begin_object();
     if (!seen_.is_ready) w.member("starting", true);
     if (!seen_.role.empty()) w.member("role", seen_.role);
@@ -226,6 +233,14 @@ class ServerChannel final : public Channel {
     log.begin_array().value(visible(kept)).value(read_line(line, line_end, effects)).end_array();
   }
 
+  void watch_readiness() {
+    const ReadySpec& ready = spec_.ready;
+    if (!seen_.is_ready && (seen_.has_ready_line || ready.log.empty()))
+      seen_.is_ready = (seen_.has_ready_line && ready.port == 0) ||
+                       incarnation_->sockets().listens_on(ready.port);
+    if (seen_.is_ready && !seen_.has_ended) incarnation_->note_ready();
+  }
+
   // A script may outlive the server that it has started. Only the port then shows the server's end.
   void watch_port() {
     if (spec_.ready.is_at_once) return;
@@ -233,7 +248,10 @@ class ServerChannel final : public Channel {
       seen_.has_listened = true;
     } else if (std::exchange(seen_.has_listened, false) && !seen_.has_ended &&
                !incarnation_->is_stopping()) {
-      incarnation_->excuse_after_unknown_call("it closed its port");
+      const std::string words = present_last_words();
+      const std::string excuse =
+          incarnation_->excuse("it closed its port" + (words.empty() ? "" : ": " + words), words);
+      if (!excuse.empty()) throw ProgramError{not_covered, excuse};
       incarnation_->report().warnings.insert(Note(
           "port_closed",
           "a server closed its port while processes of its node went on; if it has died behind a "
@@ -298,7 +316,7 @@ class ServerChannel final : public Channel {
     bool has_named_version = false;
     bool has_ready_line = false, is_ready = false;
     bool has_listened = false, has_ended = false;
-    std::string last_output;  // Go sleeps between the reason for a panic and its stacks
+    RecentOutput recent_output;
   } seen_;
   std::vector<std::uint32_t> reached_goals_;  // These index ServerSpec::coverage, for one answer.
   // This holds the first line of one answer that each pattern of `never_logs` has matched.

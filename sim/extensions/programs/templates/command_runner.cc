@@ -55,6 +55,9 @@ BrokenRule rule_for_unstarted(const CommandEnd& end) {
           .is_wrong_setting = true};
 }
 
+// A command that could not start a process may fail in one run and succeed in the next.
+constexpr const char* another_process = "another process";
+
 BrokenRule rule_for_failure(const CommandEnd& end, const FailureName& name) {
   const int status = static_cast<int>(end.status);
   const std::string detail =
@@ -156,10 +159,16 @@ void CommandRunner::read_report(std::string_view line) {
   end.start = start;
   end.status = status;
   end.was_killed = is_node_stopping_ || (is_killed && status == SIGKILL);
-  end.excuse = joined(std::vector(denied.begin(), denied.end()));
-  if (status == 0) return;
+  std::set<std::string>& survived = survived_gaps_[start.command];
+  if (status == 0) return survived.insert(denied.begin(), denied.end());
   end.failed_tests.assign(failed_tests.begin(), failed_tests.end());
   end.last_words = last_words(joined(std::vector(lines.begin(), lines.end()), "\n") + '\n');
+  std::vector<std::string> suspects;
+  for (const std::string& gap : denied) {
+    if (gap == another_process || !survived.contains(gap) || blames_gap(end.last_words))
+      suspects.push_back(gap);
+  }
+  end.excuse = joined(suspects);
   std::vector<std::string> quoted;
   for (auto each = lines.end() - std::min(std::ssize(lines), max_quoted_lines); each != lines.end();
        ++each)
@@ -169,9 +178,9 @@ void CommandRunner::read_report(std::string_view line) {
 
 // The host does not say which process has asked, so this excuses all commands that run.
 void CommandRunner::begin_step(HostedIncarnation& node) {
-  std::set<std::string> denied = node.take_denied();
+  std::set<std::string> denied = node.denied();
   for (const Note& each : node.report().warnings) {
-    if (each.code == "process_limit") denied.insert("another process");
+    if (each.code == "process_limit") denied.insert(another_process);
   }
   for (auto& [number, each] : running_) each.denied.insert(denied.begin(), denied.end());
   is_node_stopping_ = node.is_stopping();

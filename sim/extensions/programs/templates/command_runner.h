@@ -89,6 +89,8 @@ class CommandRunner {
   std::map<std::int64_t, Running> running_;
   // A process in the background may still write after its command has ended.
   std::map<std::int64_t, std::string> prefixes_;
+  // A gap does not excuse a command that has once succeeded in spite of it. The key is its name.
+  std::map<std::string, std::set<std::string>> survived_gaps_;
   std::vector<CommandEnd> ends_;
   bool is_node_stopping_ = false;
 };

@@ -186,16 +186,45 @@ class Notes(ServerCase):
         self.play(store(before=UNKNOWN_CALL), 0)
         require_note(self.summary(), "unknown_system_call", "acct")
 
-    def test_a_server_that_dies_after_an_unknown_call_is_not_accused(self):
-        dies = "import signal; signal.alarm(2)"
-        self.play(store(before=dies), 1)
-        behind_script = store(before=UNKNOWN_CALL + dies)
+    def test_a_server_that_dies_after_an_unknown_call_is_not_accused_but_quoted(self):
+        def dies(call):
+            return (f"import signal\ndef die(*_):\n {call}\n print('no luck', flush=True)\n"
+                    " time.sleep(0.1); os._exit(1)\n"
+                    "signal.signal(signal.SIGALRM, die); signal.alarm(2)\n")
+        self.play(store(before=dies("pass")), 1)
+        dies_of_gap = dies(UNKNOWN_CALL.strip())
+        behind_script = store(before=dies_of_gap)
         behind_script["nodes"]["s"]["server"] = f"sh -c '{PYTHON} main.py; sleep 99'"
-        for scenario in (store(before=UNKNOWN_CALL + dies), behind_script,
-                         store(before=UNKNOWN_CALL + dies, restart="10ms")):
+        for scenario in (store(before=dies_of_gap), behind_script,
+                         store(before=dies_of_gap, restart="10ms")):
             self.play(scenario, 2)
-            simulator.require_entry(self.summary()["reasons"], "message", "acct",
+            simulator.require_entry(self.summary()["reasons"], "message", "acct", "no luck",
                                     code="wrong_setting", values={"rule": "not_covered"})
+
+    def test_a_gap_that_the_server_has_survived_excuses_nothing(self):
+        ready, damaged = "print('up', flush=True)\n", "sys.exit('the id is damaged')\n"
+        second_start = (f"if os.path.exists('id'): {damaged}"
+                        "open('id', 'w').close(); os.sync()\n")
+        for name, code, crash_at, verdict in [
+                ("at its start", UNKNOWN_CALL + ready + "time.sleep(0.1)\n" + damaged, None, 1),
+                ("long before", ready + "time.sleep(0.1)\n" + UNKNOWN_CALL + "time.sleep(1.1)\n"
+                 + damaged, None, 1),
+                ("at an earlier start", UNKNOWN_CALL + second_start + ready, "1s", 1),
+                ("only in the trial start",
+                 UNKNOWN_CALL + second_start + "time.sleep(1)\n" + ready, "500ms", 1),
+                ("and complains of", UNKNOWN_CALL + "print('ERROR', os.strerror(38), flush=True)\n"
+                 + second_start + ready, "1s", 1),
+                ("but it blames the gap", UNKNOWN_CALL + ready + "time.sleep(2)\n"
+                 "sys.exit(os.strerror(38))\n", None, 2)]:
+            with self.subTest(name):
+                group = server("import sys\n" + code + "time.sleep(99)", ready={"log": "^up"})
+                faults = [{"at": crash_at, "crash": 1, "for": "10ms"}] if crash_at else []
+                self.play({"duration": "3s", "nodes": {"s": group}, "faults": faults}, verdict)
+                if verdict == 1:
+                    self.require_violation("assertion", "the id is damaged", code="server_ended")
+
+    def test_a_server_that_is_ready_at_once_has_survived_nothing_by_that(self):
+        self.logs(server(UNKNOWN_CALL + "time.sleep(0.01); os._exit(1)", ready=True), code=(2, 65))
 
     def test_a_server_that_dies_of_another_gap_is_not_accused(self):
         for code, name in [("socket(AF_UNIX, SOCK_SEQPACKET)", "SOCK_SEQPACKET"),
@@ -211,6 +240,29 @@ class Notes(ServerCase):
 print('INFO no FATAL yet', 'ERROR harmless', sep='\\n')
 print('  12:00 [FATAL] no id'); print('INFO goodbye'); os._exit(1)""", code=1)
         self.require_violation("assertion", "1: [FATAL] no id", "goodbye", code="server_ended")
+
+    def test_the_end_of_a_server_quotes_the_line_that_says_what_went_wrong(self):
+        usage = ["Usage:", "  demo [flags]", "", "Flags:", "  --on-error string  the ERROR mode"]
+        pause = None
+        for cause, lines in [
+                ("is locked", ["Error: the database is locked", *usage]),
+                ("no such id", ["no such id", *usage]),
+                ("bad id", ["usage: demo [-h]", "demo: error: bad id"]),
+                ("no id", ["==> Error starting agent: no id", "[INFO] goodbye"]),
+                ("bad wal", ['{"level":"fatal","msg":"bad wal"}', '{"level":"info","msg":"bye"}']),
+                ("bad wal", ["ts=1 level=error msg='bad wal'", "ts=1 level=info msg='no error'"]),
+                ("bad block", ["[1] 12:00 [ERR] harmless", "[1] 12:00 [FTL] bad block", "bye"]),
+                ("bad wal", ["2024-01-01 00:00:01.0 C | etcdmain: bad wal", "bye"]),
+                ("open the log", ["cannot open the log", "bye"]),
+                ("bad page", ["ERROR harmless", pause, "ERROR bad page", pause, "INFO bye"])]:
+            with self.subTest(cause):
+                prints = [f"print({line!r}, flush=True)" if line is not pause else "time.sleep(0.1)"
+                          for line in lines]
+                self.logs("\n".join(["print('FATAL harmless', flush=True); time.sleep(1.5)",
+                                     *prints, "os._exit(1)"]), code=1)
+                self.require_violation("assertion", cause, code="server_ended")
+                self.assertNotRegex(self.summary()["violations"][0]["sentence"],
+                                    "harmless|Flags|ERROR mode")
 
     def test_a_busy_loop_is_named_and_a_sleeping_one_is_not(self):
         for turn, call in [("select.poll().poll(0)", "poll"), ("os.sched_yield()", "sched_yield"),

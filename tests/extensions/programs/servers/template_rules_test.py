@@ -8,7 +8,7 @@ import random
 
 import pytest
 
-from python_server import ServerCase, commands_group, shell
+from python_server import PYTHON, ServerCase, commands_group, shell, template
 
 pytestmark = pytest.mark.area
 
@@ -109,3 +109,10 @@ class Rules(ServerCase):
     @pytest.mark.long
     def test_many_more_do(self):
         self.judge(range(100, 300))
+
+
+class Gaps(ServerCase):
+    def test_a_gap_excuses_a_command_only_until_that_has_succeeded_in_spite_of_it(self):
+        probe = f"{PYTHON} -c 'import ctypes; ctypes.CDLL(None).syscall(163, 0)'\n"
+        for ending, code in ("exit 1", 2), ("[ ! -e ran ] || exit 1; : >ran", 1):
+            self.play(template({"serial_driver_a": probe + ending}), code, duration="9s")
