@@ -31,33 +31,60 @@ constexpr const char* advice_for_template =
     ", unless a node sends the message antithesis_setup; a group that only runs commands needs "
     "\"ready\": true";
 
-// The log of a node that is starting.
-class StartLog {
+// The logs of the nodes while they start.
+class StartLogs {
  public:
-  void add(Time at, std::string_view line) {
+  void add(NodeId node, Time at, std::string_view line) {
     constexpr std::size_t max_quoted = 5;
-    text_ += formatted("{}  {}\n", fixed_point(at.ns / 1000, 6), line);
-    last_lines_.emplace_back(line);
-    if (last_lines_.size() > max_quoted) last_lines_.erase(last_lines_.begin());
+    Log& log = logs_[node];
+    log.text += formatted("{}  {}\n", fixed_point(at.ns / 1000, 6), line);
+    log.last_lines.emplace_back(line);
+    if (log.last_lines.size() > max_quoted) log.last_lines.erase(log.last_lines.begin());
   }
 
-  // Writes the log to a file of this name, and returns the words about it that end an error.
-  std::string keep(const std::string& name) const {
-    if (text_.empty()) return {};
+  // Writes each log to a file, because the node that waits is seldom the one at fault. Returns the
+  // words about them that end the error of the node `failed`.
+  std::string keep(NodeId failed, const std::string& scenario_name) const {
+    if (logs_.empty()) return {};
     const std::string heading = "# The log of a server that did not start, with simulated times.\n";
-    const std::string quoted = "; its log ends with: " + joined(last_lines_, " | ");
-    try {
-      const std::string path = in_results("failed-starts/" + name);
-      write_files({{path, heading + text_, heading, /*named_by_user=*/false}}, {});
-      return quoted + "; the whole log is in " + path;
-    } catch (const OutputError& error) {
-      return quoted + "; the whole log is not kept, because of " + error.sentence;
+    const std::string prefix = in_results("failed-starts/" + folder_name(scenario_name) + "-");
+    std::vector<OutputFile> files;
+    for (const auto& [node, log] : logs_) {
+      files.push_back({prefix + to_text(node) + ".log", heading + log.text, heading,
+                       /*named_by_user=*/false});
     }
+    try {
+      write_files(files, {});
+    } catch (const OutputError& error) {
+      return quotes(failed) + "; the logs are not kept, because of " + error.sentence;
+    }
+    return quotes(failed) + (files.size() == 1 ? "; the whole log is in " + files[0].path
+                                               : "; the whole logs are in " + prefix + "n*.log");
   }
 
  private:
-  std::string text_;
-  std::vector<std::string> last_lines_;
+  struct Log {
+    std::string text;
+    std::vector<std::string> last_lines;
+  };
+
+  // Quotes the end of the node's log, and the last line of a few nodes that end otherwise.
+  std::string quotes(NodeId failed) const {
+    constexpr std::size_t max_different_lines = 4;
+    std::string words;
+    std::set<std::string_view> quoted;
+    if (const auto own = logs_.find(failed); own != logs_.end()) {
+      words = "; its log ends with: " + joined(own->second.last_lines, " | ");
+      quoted.insert(own->second.last_lines.back());
+    }
+    for (const auto& [node, log] : logs_) {
+      if (quoted.size() < max_different_lines && quoted.insert(log.last_lines.back()).second)
+        words += formatted("; {} last logged: {}", to_text(node), excerpt(log.last_lines.back()));
+    }
+    return words;
+  }
+
+  std::map<NodeId, Log> logs_;
 };
 
 // Runs the servers without requests and faults until all are ready, or a template's setup has
@@ -137,7 +164,7 @@ class FirstStart final : public Observer {
   }
   void see(const Occurrence& seen, const World&) override {
     if (seen.what == OccurrenceKind::booted) booting_ = seen.node.next();
-    if (seen.what == OccurrenceKind::logged) logs_[seen.node].add(seen.at, seen.sentence);
+    if (seen.what == OccurrenceKind::logged) logs_.add(seen.node, seen.at, seen.sentence);
     if (seen.fact != nullptr && seen.fact->name() == setup_event && may_await_setup())
       setup_at_ = seen.at;
     if (seen.what != OccurrenceKind::assertion_failed) return;
@@ -161,7 +188,7 @@ class FirstStart final : public Observer {
   void report(NodeId node, std::string why) {
     const NodeGroup& group = group_of(node);
     if (!reported_.insert(group.name).second) return;
-    why += logs_[node].keep(formatted("{}-{}.log", folder_name(scenario_.name), world_.name(node)));
+    why += logs_.keep(node, scenario_.name);
     if (why.find("::1") != std::string::npos)
       why += "; a node has no IPv6 address, so use 127.0.0.1 or [::] in place of ::1";
     const std::set<Note> warnings = report_of(group.name).warnings;
@@ -176,7 +203,7 @@ class FirstStart final : public Observer {
   Reader& r_;
   World world_;
   NodeId booting_{1};  // The nodes boot in the order of their numbers.
-  std::map<NodeId, StartLog> logs_;
+  StartLogs logs_;
   std::set<std::string> reported_;
   bool good_ = true;
   // A false assertion is a bug of the server and no mistake of the scenario, so the run reports it.

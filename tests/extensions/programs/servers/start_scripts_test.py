@@ -186,6 +186,14 @@ os.wait(); print(round(time.time() - os.fstat(beat).st_ctime))"""), 0)
                         server=f'sh -c "{PYTHON} main.py; sleep 99"'), 0)
         require_note(self.summary(), "port_closed")
 
+    def test_a_failed_start_keeps_the_logs_of_all_nodes(self):
+        group = {"count": 3, "ready": {"log": "serving", "within": "2s"}, "server":
+                 "sh -c '[ {name} = n3 ] && echo bootstrap broke || echo waiting; sleep 99'"}
+        self.play({"nodes": {"db": group}}, 65, "bootstrap broke")
+        logs = sorted(pathlib.Path("results").rglob("*.log"))
+        self.assertEqual(["bootstrap broke" in log.read_text() for log in logs],
+                         [False, False, True])
+
     def test_a_failed_start_keeps_its_whole_log(self):
         for end in "exit 1", "sleep 9999", "kill -STOP $$":
             said = self.play(script(f"seq 100; {end}"), 65)
