@@ -59,6 +59,7 @@ class Client final : public Process {
   std::uint64_t journal_size() const override { return 0; }
   bool awaits_answer(const RequestId& request) const override;
   bool awaits_value(const RequestId& request) const override;
+  NodeId named_server_of(const RequestId& request) const override;
   void set_load(const Load& load) override { load_faults_ = load; }
 
   // Returns the server at which an open request waits, if the client will ask no other one before

@@ -137,6 +137,13 @@ NodeId Client::only_server_of(const RequestId& request) const {
   return will_retry ? NodeId{} : server_chooser_.destination(session.route);
 }
 
+NodeId Client::named_server_of(const RequestId& request) const {
+  if (!awaits_answer(request)) return {};
+  const RequestRoute& route = sessions_[sessions_.index_of(request)].route;
+  return route.has_forced_target && !route.is_spread ? server_chooser_.destination(route)
+                                                     : NodeId{};
+}
+
 bool Client::awaits_value(const RequestId& request) const {
   const std::uint32_t session_index = sessions_.index_of(request);
   if (session_index >= sessions_.size()) return false;

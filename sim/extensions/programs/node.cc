@@ -118,7 +118,11 @@ class ProgramNode final : public Process {
       ask(w, context);
     } else if (payload.type == Pools::request_type) {
       JsonWriter w = begin_event("request", context);
-      write_request(w.member("from", from.value), pools.requests()[payload.slot]);
+      const Request& request = pools.requests()[payload.slot];
+      write_request(w.member("from", from.value), request);
+      // The program of a real server's client runs as a sidecar of Ballast's own client.
+      if (const NodeId named = context.main ? context.main->named_server_of(request.id) : NodeId{})
+        w.member("server", named.value);
       ask(w, context);
     } else if (payload.type == Pools::answer_type) {
       JsonWriter w = begin_event("reply", context);

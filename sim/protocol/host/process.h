@@ -126,6 +126,9 @@ class Process {
   virtual bool remembers() const { return true; }
   // Changes a client's request rate and duplicates. Other processes ignore this.
   virtual void set_load(const Load&) {}
+  // Returns the server to which a client must send this open request, because a script or one of
+  // the workload's extra reads has named it. The result is empty if the client may choose.
+  virtual NodeId named_server_of(const RequestId&) const { return {}; }
   // Begins or ends a gray failure, and returns the timer to fire; see degradation.h.
   virtual std::optional<std::uint32_t> degrade(const Degradation&, Time /*monotonic*/) {
     return std::nullopt;

@@ -54,6 +54,9 @@ class ProcessWrapper : public Process {
   }
   bool remembers() const override { return inner_->remembers(); }
   void set_load(const Load& load) override { inner_->set_load(load); }
+  NodeId named_server_of(const RequestId& request) const override {
+    return inner_->named_server_of(request);
+  }
   std::optional<std::uint32_t> degrade(const Degradation& degradation, Time monotonic) override {
     return inner_->degrade(degradation, monotonic);
   }

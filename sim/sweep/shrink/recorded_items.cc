@@ -35,8 +35,12 @@ class OperationRecorder final : public SendRecorder {
     operations.push_back(ScriptedOperation::of(world.local_time(seen.node),
                                                seen.node.value - server_count_, request.command));
     requests.push_back(request.id);
-    if (records_servers_ && seen.peer != seen.node)
-      operations.back().server = message->server ? message->server : seen.peer;
+    if (!records_servers_) return;
+    // A client with a program of its own sends each request to that, on the same node.
+    operations.back().server = seen.peer == seen.node
+                                   ? world.process(seen.node).named_server_of(request.id)
+                               : message->server ? message->server
+                                                 : seen.peer;
   }
   std::vector<ScriptedOperation> operations;
   std::vector<RequestId> requests;  // It has an element for each operation.

@@ -263,3 +263,20 @@ class Clients(ServerCase):
         self.play(scenario, 0, duration="40s")
         scenario["nodes"]["m"] = {"algorithm": "balancer", "members": ["s"]}
         self.play_error(scenario, "invalid_config", "nodes.m", "balancer")
+
+
+class OwnClients(ServerCase):
+    def test_the_program_is_told_which_server_a_request_names(self):
+        (self.folder / "client.py").write_text("""import json, sys
+for event in map(json.loads, sys.stdin):
+    if event["event"] == "hello":
+        print(json.dumps({"protocol": 1, "name": "client", "operations": ["read"]}), flush=True)
+    elif event["event"] == "request":
+        print("asks", event.get("server"), file=sys.stderr)
+        print(json.dumps({"do": "reply", "request": event["request"]}), flush=True)
+""")
+        group = server("", count=3, client={"program": f"{PYTHON} client.py"})
+        script = [{"at": "1s", "read": 0, "server": 3}, {"at": "1100ms", "read": 0},
+                  {"at": "1200ms", "read": 0, "server": 1}]
+        self.play({"duration": "2s", "nodes": {"s": group}, "workload": {"script": script}}, 0)
+        self.assertEqual(re.findall(r"asks (\w+)", self.result("program.log")), ["3", "None", "1"])
