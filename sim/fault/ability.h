@@ -34,6 +34,9 @@ enum class Ability : std::uint8_t {
   instant_start,
   // The clients of these nodes can repeat a request.
   client_retries,
+  // The nodes promise to cope with a sync that fails, and with damage to the files of a minority.
+  failed_syncs,
+  damaged_files,
   // A run is quick enough for searches that need thousands of them.
   quick_runs,
   // The nodes are cheap to simulate and to copy, so the simulator can afford further runs without

@@ -30,7 +30,11 @@ WakeDelay begin(const LyingDisk& lying, FaultContext& context) {
 WakeDelay begin(const BitRot& rot, FaultContext& context) {
   const std::vector<NodeId> nodes = nodes_of(rot.nodes);
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    context.world.rot(nodes[i], rot.records[i], rot.on_recovery);
+    if (!rot.file.empty() && context.world.process(nodes[i]).keeps_files()) {
+      context.world.damage_file(nodes[i], rot.file, rot.on_recovery == Finding::truncate);
+    } else {
+      context.world.rot(nodes[i], rot.records[i], rot.on_recovery);
+    }
   }
   return std::nullopt;
 }

@@ -32,8 +32,9 @@ bool DiskDamageLimit::restrict_to_minority(FaultAction& action, const std::vecto
         const auto at = static_cast<std::ptrdiff_t>(i);
         parts.erase(parts.begin() + at);
         // Remove the node's random choices too.
-        if constexpr (requires { fault.on_recovery; })
-          fault.records.erase(fault.records.begin() + at);
+        if constexpr (requires { fault.on_recovery; }) {
+          if (!fault.records.empty()) fault.records.erase(fault.records.begin() + at);
+        }
         if constexpr (requires { fault.onto; }) fault.onto.erase(fault.onto.begin() + at);
       }
       return !parts.empty();

@@ -12,21 +12,26 @@ std::uint64_t stored_records(NodeId node, const World& world) {
   return world.machine(node).disk.durable() - world.process(node).first_record();
 }
 
-// Keeps the nodes with a durable record. Returns false if there are none.
-bool keep_nodes_with_records(Selector& selector, const World& world) {
-  std::erase_if(selector.parts,
-                [&](const Selector::Part& part) { return stored_records(part.node, world) == 0; });
-  return !selector.parts.empty();
-}
-
 // Each overload returns whether the fault can fire now. Choices that the fault already has, as in a
 // replay, are kept, and there must be one for each node.
+//
+// Only a node's next start can choose among its files, so a fault for such nodes alone has no
+// records.
 bool draw_choices(BitRot& rot, const World& world, Stream& random) {
   if (!rot.records.empty()) return rot.records.size() == rot.nodes.parts.size();
-  if (!keep_nodes_with_records(rot.nodes, world)) return false;
-  for (const NodeId node : nodes_of(rot.nodes)) {
-    rot.records.push_back(world.process(node).first_record() +
-                          random.below(stored_records(node, world)));
+  const auto loses_file = [&](NodeId node) {
+    return rot.on_recovery != Finding::refuse && world.process(node).keeps_files();
+  };
+  std::erase_if(rot.nodes.parts, [&](const Selector::Part& part) {
+    return !loses_file(part.node) && (!rot.file.empty() || stored_records(part.node, world) == 0);
+  });
+  const std::vector<NodeId> nodes = nodes_of(rot.nodes);
+  if (rot.file.empty() && std::ranges::any_of(nodes, loses_file)) rot.file = FileDamage::any_file;
+  if (std::ranges::all_of(nodes, loses_file)) return !nodes.empty();
+  for (const NodeId node : nodes) {
+    rot.records.push_back(loses_file(node) ? 0
+                                           : world.process(node).first_record() +
+                                                 random.below(stored_records(node, world)));
   }
   return true;
 }

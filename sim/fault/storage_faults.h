@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -94,6 +95,7 @@ struct BitRot {
   Finding on_recovery = Finding::refuse;
   std::vector<std::uint64_t> records{};
   bool bounded = true;  // The run damages the disks of at most a minority.
+  std::string file{};
   static constexpr std::string_view name = "bit_rot";
   static constexpr FaultProperties properties{.hits_machine = true,
                                               .needs = FaultNeeds::durable_record,
@@ -101,18 +103,28 @@ struct BitRot {
                                               .instant = true};
   static constexpr std::string_view doc =
       "A durable record of each node is corrupted. The damage shows only when the node recovers "
-      "from a crash. Waits for a node that has a durable record. Has no duration.";
+      "from a crash. Waits for a node that has a durable record. A node with files gets the damage "
+      "at its next start, in a file that it has then. Has no duration.";
   static constexpr auto fields = Fields{
       field("nodes", &BitRot::nodes, "The affected nodes.").needed(),
       field("on_recovery", &BitRot::on_recovery,
             "The effect on recovery: the node detects the damage and stays down (refuse); it "
             "truncates the journal before the record (truncate); or it recovers the record with a "
-            "changed field (undetected). The last two are outside the fault model."),
+            "changed field (undetected). The last two are outside the fault model. For a node with "
+            "files, they cut a file short or flip one of its bits."),
+      field("file", &BitRot::file,
+            "For a node with files: the end of the file's path, with the wildcards of a shell, as "
+            "in \"wal/*.log\". By default any file that the node has written."),
       field("records", &BitRot::records,
             "The index of the record on each node, from 0, in ascending order of the nodes. Random "
             "by default."),
       field("bounded", &BitRot::bounded,
             "Whether to spare nodes so that a run damages at most a minority.")};
+  std::string problem() const {
+    return !file.empty() && on_recovery == Finding::refuse
+               ? R"(file needs "on_recovery": "undetected" to flip a bit, or "truncate")"
+               : "";
+  }
   bool is_outside_fault_model() const { return on_recovery != Finding::refuse || !bounded; }
 };
 

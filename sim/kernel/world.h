@@ -156,6 +156,8 @@ class World {
   // Corrupts a durable record, counted from 0. The damage shows only when the node recovers.
   // Returns false, and does nothing, if the record is not durable.
   bool rot(NodeId node, std::uint64_t record, Finding finding);
+  // Damages a file of the node at its next start; see FileDamage. REQUIRES that it keeps files.
+  void damage_file(NodeId node, std::string pattern, bool truncates);
   // Reverts the disk to its first `keep` records; 0 wipes it. REQUIRES that the node is down.
   void roll_back(NodeId node, std::uint64_t keep);
 

@@ -40,6 +40,12 @@ bool World::rot(NodeId id, std::uint64_t record, Finding finding) {
   return true;
 }
 
+void World::damage_file(NodeId id, std::string pattern, bool truncates) {
+  ++counters_.node_faults.records_mutated;
+  const std::uint64_t seed = fault_stream(Purpose::damage, id, ~std::uint64_t{1}).below(1U << 31);
+  at(id).process->damage_file({std::move(pattern), truncates, seed});
+}
+
 void World::roll_back(NodeId id, std::uint64_t keep) {
   Machine& node = at(id);
   SIM_ASSERT(!node.is_up(), "a disk is rolled back only while its node is down");

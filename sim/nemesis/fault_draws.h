@@ -140,6 +140,13 @@ class FaultDraws {
     return stall;
   }
 
+  // Flips a bit in a file, or truncates one.
+  BitRot file_damage(Selector nodes) {
+    BitRot rot = fault_on<BitRot>(std::move(nodes));
+    rot.on_recovery = coin_flip() ? Finding::undetected : Finding::truncate;
+    return rot;
+  }
+
   FireTimer early_timer(Selector nodes) {
     FireTimer fire = fault_on<FireTimer>(std::move(nodes));
     if (!context_.timers.empty())

@@ -309,6 +309,7 @@ FaultAction FamilyGenerator::draw_disk_fault() {
     case DiskOdds::Kind::bit_rot:
       break;
   }
+  if (context_.survives_damaged_files) return file_damage(Selector::of(Role::any));
   return fault_on<BitRot>(Selector::of(Role::any));
 }
 

@@ -33,7 +33,8 @@ struct NemesisContext {
   bool is_diskless = false;      // It has no disk, so crashes must leave a majority with state.
   bool may_count_ticks = false;  // It is a program, which may need many ticks to time out.
   bool has_threads = false;      // It is a program in which a fault can stall one thread.
-  bool takes_commands = false;   // An operator may move its leader and change its members.
+  bool survives_damaged_files = false;  // It promises that, for a minority.
+  bool takes_commands = false;          // An operator may move its leader and change its members.
 };
 
 // Returns the families that this seed enables, sorted. A seed enables either each family with the

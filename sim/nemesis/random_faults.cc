@@ -128,6 +128,7 @@ NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& fir
   context.timers.assign(first.algorithm->timers.begin(), first.algorithm->timers.end());
   context.may_count_ticks = !first.abilities.has(Ability::timeout_timers);
   context.has_threads = first.abilities.has(Ability::threads);
+  context.survives_damaged_files = first.abilities.has(Ability::damaged_files);
   context.takes_commands = first.takes_commands() && why_no_commands(scenario).empty();
   return context;
 }

@@ -291,11 +291,15 @@ class Runner final : public RunExtension {
   bool within_fault_model() {
     for (const FaultRecord& fault : injector_.history()) {
       if (!fault.outside_model) continue;
+      const bool is_promised =
+          fault.fault.action.is<BitRot>() && scenario_.any_has(Ability::damaged_files);
       report_.notes.push_back(
           {"outside_fault_model",
-           formatted("the fault \"{}\" at {} left the fault model: liveness is waived, and a "
-                     "violation of safety shows what the algorithm relies on",
-                     name_of(fault.fault.action), to_text(fault.fault.at))});
+           formatted("the fault \"{}\" at {} {}", name_of(fault.fault.action),
+                     to_text(fault.fault.at),
+                     is_promised ? "may make a server refuse to run, so liveness is waived"
+                                 : "left the fault model: liveness is waived, and a violation of "
+                                   "safety shows what the algorithm relies on")});
       return false;
     }
     return true;

@@ -48,6 +48,9 @@ class FaultValidator {
       check_for_each(fault, "offsets", crash->offsets.size(), crash->nodes);
     } else if (const auto* rot = fault.action.get_if<BitRot>()) {
       check_for_each(fault, "records", rot->records.size(), rot->nodes);
+      if (!rot->file.empty() && !scenario_.any_has(Ability::threads))
+        wrong(ErrorCode::conflict, fault.where,
+              "bit_rot: only a server or a program with threads has files; remove \"file\"");
     } else if (const auto* fire = fault.action.get_if<FireTimer>()) {
       check_timer(fault, *fire);
     } else if (const auto* rolling = fault.action.get_if<RollingRestart>()) {

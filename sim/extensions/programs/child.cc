@@ -126,6 +126,10 @@ bool ProgramError::has_crashed() const {
   return std::ranges::count(signals, exit_status - 128) > 0;
 }
 
+bool ProgramError::has_segfaulted() const {
+  return exit_status == 128 + SIGSEGV || exit_status == 128 + SIGBUS;
+}
+
 bool ProgramError::has_stopped_cleanly() const {
   return exit_status == 0 || exit_status - 128 == SIGTERM;
 }

@@ -34,6 +34,8 @@ struct ProgramError {
   ErrorCode error_code() const;
   // Whether the exit status is that of a bug in the program, such as an abort.
   bool has_crashed() const;
+  // Whether it is that of a wild pointer, which no program causes on purpose.
+  bool has_segfaulted() const;
   // Whether the exit status is one that SIGTERM should lead to.
   bool has_stopped_cleanly() const;
 };

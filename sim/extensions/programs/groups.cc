@@ -302,6 +302,9 @@ Abilities abilities_of(const external::Program& program) {
                       Ability::quick_runs,   Ability::visible_steps, Ability::simulated_capacity}
           : Abilities{Ability::configuration_files};
   if (program.is_hosted()) abilities.add(Ability::threads);
+  if (program.hello().handles_write_errors) abilities.add(Ability::failed_syncs);
+  if (program.server() != nullptr && program.server()->handles_corruption)
+    abilities.add(Ability::damaged_files);
   // Only Ballast's own protocol has the effect `observe`.
   if (program.launch().server.empty() && program.launch().protocol == external::Launch{}.protocol)
     abilities.add(Ability::visible_log);

@@ -92,6 +92,7 @@ class ProgramNode final : public Process {
                                                                    versions_on_disk_, version_));
       }
       write_survived_gaps(w);
+      if (!pending_damage_.empty()) write_json(w.key("damage"), std::exchange(pending_damage_, {}));
       if (versions_on_disk_ != std::set{version_}) w.member("new_version", version_);
       versions_on_disk_ = {version_};
       started_versions_.insert(version_);
@@ -166,6 +167,7 @@ class ProgramNode final : public Process {
     JsonWriter w = begin_event("write_error", context);
     write_records(w.key("records"), std::span(journal_).last(records));
     journal_.resize(journal_.size() - records);
+    failed_sync_ = context.monotonic;
     ask(w, context);
   }
 
@@ -186,6 +188,14 @@ class ProgramNode final : public Process {
     report.warnings.insert(report_.warnings.begin(), report_.warnings.end());
     report.executed.insert(report_.executed.begin(), report_.executed.end());
     report.uses_udp |= report_.uses_udp;
+    report.keeps_files |= report_.keeps_files;
+    for (const FileDamage& damage : pending_damage_) {
+      report.warnings.insert(
+          Note("damage_without_start",
+               formatted("bit_rot has not damaged {}, because its node did not start "
+                         "again; add a crash after it",
+                         damage.file == FileDamage::any_file ? "a file" : in_quotes(damage.file))));
+    }
     report.survived_gaps.insert(report_.survived_gaps.begin(), report_.survived_gaps.end());
     report.tallies.add(report_.tallies);
     std::ranges::move(file_losses(), std::back_inserter(report.file_losses));
@@ -203,6 +213,7 @@ class ProgramNode final : public Process {
     state_ = "{}";
     failed_ = false;
     is_thawing_ = is_stopping_ = has_ended_ = false;
+    failed_sync_.reset();
     sockets_ = {};
     conversation_.end();
   }
@@ -240,6 +251,11 @@ class ProgramNode final : public Process {
     }
     return corrupt_body(journal_[index - dropped_].body, Corruptible::Of::record, which,
                         draws.next());
+  }
+  bool keeps_files() const override { return report_.keeps_files; }
+  void damage_file(const FileDamage& damage) override {
+    // A second flip of the same bit would undo the first.
+    pending_damage_.emplace_back(damage).seed += damage_count_++;
   }
   std::string_view record_name(std::uint64_t index) const override {
     return journal_[index - dropped_].type;
@@ -337,7 +353,8 @@ class ProgramNode final : public Process {
   void ask(JsonWriter& event, StepContext& context, std::optional<SocketInput> input = {}) {
     Step<StepTypes> step(context, message_type_, journal_);
     if (has_ended_) step.exit();
-    // Without `restart`, the end was a known failure. Its peers then get time to notice it.
+    // Without `restart`, the end was a known failure, or allowed. Its peers then get time to notice
+    // it.
     if (has_ended_ && !is_stopping_)
       step.restart(server()->restart.value_or(server()->max_timeout));
     if (failed_ || has_ended_) return;
@@ -385,7 +402,7 @@ class ProgramNode final : public Process {
               .is_wrong_setting = true};
     }
     const bool is_wrong_setting = error.rule == changes_real_file || error.rule == not_covered ||
-                                  error.rule == program_sleeps;
+                                  error.rule == program_sleeps || error.rule == scenario_is_wrong;
     return {error.rule, error.detail, error.evidence, error.quote, is_wrong_setting};
   }
 
@@ -408,12 +425,29 @@ class ProgramNode final : public Process {
     for (const Value& each : get(report, "executed").children) report_.executed.insert(each.text);
     for (const Value& each : get(report, "survived_gaps").children)
       report_.survived_gaps.insert(each.text);
+    report_.keeps_files |= get(report, "keeps_files").truth;
     report_.uses_udp |= get(report, "uses_udp").truth;
     report_bytes_ += std::string_view(R"(,"report":)").size() + to_json(report).size();
   }
 
   bool set_aside(const FailureName& failure) {
     return settings_.known_failures.set_aside(failure, report_.tallies);
+  }
+
+  // A server that cannot trust its disk is right to end, as PostgreSQL does after a failed fsync.
+  // Returns whether this end is of that kind, and notes it if so. A wild pointer is always a bug.
+  bool accept_giving_up(const Value& answer, Time now) {
+    if (answer.find("segfault") != nullptr) return false;
+    const bool follows_failed_sync = failed_sync_ && now - *failed_sync_ <= server()->max_timeout;
+    const bool is_damaged = server()->handles_corruption && damage_count_ > pending_damage_.size();
+    if (!follows_failed_sync && !is_damaged) return false;
+    if (!std::exchange(has_given_up_, true)) {
+      report_.warnings.insert(Note(
+          "server_gave_up", formatted("after {}, as it may, a server ended{}",
+                                      follows_failed_sync ? "a failed sync" : "damage to its files",
+                                      get(answer, "ended").text)));
+    }
+    return true;
   }
 
   // Counts the lines of this step for each pattern of `never_logs`, and reports the first that has
@@ -459,7 +493,8 @@ class ProgramNode final : public Process {
     if (ended == nullptr) return;
     const std::string& words = get(answer, "last_words").text;
     const FailureName failure = FailureName::of_server_end(words.empty() ? "(none)" : words);
-    if (!server()->restart && answer.find("stopped") == nullptr && !set_aside(failure)) {
+    if (!server()->restart && answer.find("stopped") == nullptr &&
+        !accept_giving_up(answer, context.monotonic) && !set_aside(failure)) {
       context.effects->broken_rule = {.rule = {"server_ended", "the server ended"},
                                       .detail = ended->text,
                                       .quote = words,
@@ -498,6 +533,10 @@ class ProgramNode final : public Process {
   ProgramReport report_;
   // Reports depend on the machine's files, so they must not count towards the cost of a run.
   std::uint64_t report_bytes_ = 0;
+  std::vector<FileDamage> pending_damage_;  // The next start finds it.
+  std::uint64_t damage_count_ = 0;          // This includes the pending damage.
+  std::optional<Time> failed_sync_;         // This is the latest one of this incarnation.
+  bool has_given_up_ = false;
   bool is_stopping_ = false;
   bool has_ended_ = false;
   bool is_thawing_ = false;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "sim/protocol/degradation.h"
@@ -50,6 +51,16 @@ struct MainStep {
       }
     }
   }
+};
+
+struct FileDamage {
+  // A pattern for the end of the file's path, as in a shell. See `any_file` for the exception.
+  std::string file;
+  bool truncates = false;  // Otherwise one bit flips.
+  std::uint64_t seed = 0;  // This chooses the file among those that match, and the place in it.
+  // This pattern matches only the files that the process itself has written.
+  static constexpr std::string_view any_file = "*";
+  BALLAST_DESCRIBE(FileDamage, file, truncates, seed);
 };
 
 class Process {
@@ -121,6 +132,11 @@ class Process {
   virtual std::uint64_t bytes_held() const { return 0; }
   // Silently corrupts one field of a record. Returns false if no field can change.
   virtual bool mutate_record(std::uint64_t, Stream&) { return false; }
+  // Whether the process has written files. Their changes are records too, but most of these have
+  // long been overwritten or removed. So damage to such a process aims at a file.
+  virtual bool keeps_files() const { return false; }
+  // Damages a file when the process next starts. REQUIRES keeps_files().
+  virtual void damage_file(const FileDamage&) {}
   // Whether the process has its state from before the last crash. Always true if that state is on
   // disk. A diskless algorithm returns false from a crash until it has recovered from its peers.
   virtual bool remembers() const { return true; }

@@ -1,5 +1,5 @@
 // What the programs of a group have asserted, and what they have done with their configuration and
-// with the machine's files. No event of a run depends on its report.
+// with the machine's files. Only the target of bit_rot depends on a run's report.
 #pragma once
 
 #include <map>
@@ -41,6 +41,7 @@ struct ProgramReport {
   std::set<std::string> read_files;
   // If this is set after the first start, sweeps also duplicate and reorder datagrams.
   bool uses_udp = false;
+  bool keeps_files = false;  // A node has written to a file on its disk.
   // The nodes have asked for these features, which Ballast lacks, and have done without them.
   std::set<std::string> survived_gaps;
   std::vector<FileLoss> file_losses;  // They are in the order of the run.

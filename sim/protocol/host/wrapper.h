@@ -52,6 +52,8 @@ class ProcessWrapper : public Process {
   bool mutate_record(std::uint64_t index, Stream& draws) override {
     return inner_->mutate_record(index, draws);
   }
+  bool keeps_files() const override { return inner_->keeps_files(); }
+  void damage_file(const FileDamage& damage) override { inner_->damage_file(damage); }
   bool remembers() const override { return inner_->remembers(); }
   void set_load(const Load& load) override { inner_->set_load(load); }
   NodeId named_server_of(const RequestId& request) const override {

@@ -1,6 +1,7 @@
 #include "sim/extensions/programs/host/file_cache.h"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -115,6 +116,7 @@ FileCache::FileCache(const MachineSetup& setup, const std::vector<FileChange>& d
     : FileCache() {
   is_ext4_ = setup.file_system == FileSystem::ext4;
   std::vector<FileChange> all = install(setup.files);
+  const std::size_t installed = all.size();
   all.insert(all.end(), durable.begin(), durable.end());
   all.insert(all.end(), cached.begin(), cached.end());
   restore_names(all);
@@ -126,6 +128,7 @@ FileCache::FileCache(const MachineSetup& setup, const std::vector<FileChange>& d
         change.at > disk_size)
       continue;
     File& file = found->second;
+    file.was_written = &change >= all.data() + installed;
     const auto at = static_cast<off_t>(change.at);
     if (change.kind == FileChange::Kind::size || change.at > file.size) {
       require_written(ftruncate(file.descriptor.get(), at) == 0);
@@ -157,6 +160,63 @@ void FileCache::replace(const InstalledFile& file) {
   set_wall_time(first_attributes(0, false).modified);
   note_copy(file.path, file.text.starts_with("#!") ? 0755 : 0644);
   unopened_[number_of(inode_at(real))] = file.key;
+}
+
+// Returns the numbers of the files on the disk that match, in ascending order.
+std::vector<std::uint64_t> FileCache::files_for(std::string_view pattern) const {
+  const std::string at_end = formatted("*/{}", pattern.substr(pattern.starts_with('/') ? 1 : 0));
+  std::vector<std::uint64_t> numbers;
+  for (const auto& [number, file] : files_) {
+    if (file.is_folder || lies_in_tmpfs(file.path)) continue;
+    if (pattern == FileDamage::any_file
+            ? file.was_written
+            : fnmatch(at_end.c_str(), ("/" + file.path).c_str(), 0) == 0)
+      numbers.push_back(number);
+  }
+  return numbers;
+}
+
+// Each file is equally likely, so that a small index is hit as often as a large log. Within the
+// file, the damage begins at a byte that is not 0, because servers preallocate far more than they
+// use. A file that has only zeros is passed over.
+std::string FileCache::damage(const FileDamage& damage) {
+  Stream draws(damage.seed, Purpose::damage, 0);
+  for (std::vector<std::uint64_t> numbers = files_for(damage.file); !numbers.empty();) {
+    const std::uint64_t number = numbers[draws.below(numbers.size())];
+    std::erase(numbers, number);
+    File& file = files_[number];
+    const std::string content = read_bytes(file.descriptor, 0, file.size);
+    const auto used = content.size() - static_cast<std::size_t>(std::ranges::count(content, '\0'));
+    if (used == 0) continue;
+    std::size_t at = content.find_first_not_of('\0');
+    for (std::uint64_t left = draws.below(used); left > 0; --left)
+      at = content.find_first_not_of('\0', at + 1);
+    std::string sentence;
+    if (damage.truncates) {
+      require_written(ftruncate(file.descriptor.get(), static_cast<off_t>(at)) == 0);
+      cache({FileChange::Kind::size, number, file.path, now_, file.size = at});
+      sentence = formatted("cut {} from {} to {}", file.path, content.size(), counted(at, "byte"));
+    } else {
+      const std::uint64_t bit = draws.below(8);
+      const char flipped = static_cast<char>(content[at] ^ 1 << bit);
+      require_written(pwrite(file.descriptor.get(), &flipped, 1, static_cast<off_t>(at)) == 1);
+      cache_write(number, at, {&flipped, 1});
+      sentence = formatted("flipped bit {} of byte {} of {}", bit, at, file.path);
+    }
+    // Only what is on the disk can rot, so no power loss may undo the damage or the data around it.
+    for (FileChange& change : cache_[number]) change.made = now_ - writeback_age;
+    return "bit_rot has " + sentence;
+  }
+  if (damage.file == FileDamage::any_file) return {};
+  constexpr std::size_t max_listed = 8;
+  std::vector<std::string> paths;
+  for (const std::uint64_t number : files_for(FileDamage::any_file)) {
+    if (paths.size() < max_listed) paths.push_back(files_[number].path);
+  }
+  throw ProgramError{
+      scenario_is_wrong,
+      formatted(": the file {} of bit_rot matches none with data{}{}", in_quotes(damage.file),
+                paths.empty() ? "" : "; the node has ", joined(paths))};
 }
 
 FileCache::~FileCache() {
@@ -371,6 +431,7 @@ void FileCache::cache(FileChange change) {
 
 void FileCache::cache_write(std::uint64_t number, std::uint64_t at, std::string_view bytes) {
   File& file = files_[number];
+  has_written_ = has_written_ || !lies_in_tmpfs(file.path);
   while (!bytes.empty()) {
     const std::string_view page = bytes.substr(0, page_size - at % page_size);
     cache({FileChange::Kind::write, number, file.path, now_, at, std::string(page),

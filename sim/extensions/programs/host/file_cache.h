@@ -11,6 +11,7 @@
 
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/host/file_change.h"
+#include "sim/protocol/host/process.h"
 
 namespace ballast::external {
 
@@ -38,6 +39,14 @@ class FileCache {
 
   // The folder exists only once it has a file.
   const std::string& folder() const { return folder_; }
+
+  // Whether the program has written to a file on its disk, in this incarnation.
+  bool has_written() const { return has_written_; }
+
+  // Flips a bit in a file, or cuts a file short, before the program starts. Returns a sentence
+  // about it, which is empty if the node has no data. Throws ProgramError if the user's pattern
+  // matches no file that has data.
+  std::string damage(const FileDamage& damage);
 
   // The bytes that count towards disk_size (control.h).
   std::int64_t used() const;
@@ -87,6 +96,7 @@ class FileCache {
     bool is_folder = false;
     std::uint32_t names = 0;
     std::uint64_t size = 0;
+    bool was_written = false;  // An earlier incarnation has changed its content.
   };
 
   FileCache();
@@ -94,6 +104,7 @@ class FileCache {
   std::vector<FileChange> install(const std::vector<InstalledFile>& files);
   void replace(const InstalledFile& file);
   void touch(std::int64_t inode);
+  std::vector<std::uint64_t> files_for(std::string_view pattern) const;
   void restore_names(const std::vector<FileChange>& changes);
   std::uint64_t number_of(std::int64_t inode) const;
   std::uint64_t add_entry(const std::string& entry, const std::string& path,
@@ -109,6 +120,7 @@ class FileCache {
 
   std::string folder_;
   bool is_ext4_ = false;
+  bool has_written_ = false;
   Time now_;
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, File> files_;            // by number, because inodes differ between runs

@@ -54,6 +54,15 @@ MachineSetup with_runner(MachineSetup setup) {
   return setup;
 }
 
+std::vector<std::string> damage_files(FileCache& files, const Value& boot) {
+  std::vector<std::string> sentences;
+  for (const auto& each : member_as<std::vector<FileDamage>>(get(boot, "machine"), "damage")) {
+    if (std::string sentence = files.damage(each); !sentence.empty())
+      sentences.push_back(std::move(sentence));
+  }
+  return sentences;
+}
+
 }  // namespace
 
 HostedIncarnation::HostedIncarnation(const Launch& launch, const Value& boot)
@@ -66,6 +75,7 @@ HostedIncarnation::HostedIncarnation(const Launch& launch, const Value& boot)
       files_(setup_, read_changes(get(boot, "journal")),
              read_changes(get(get(boot, "machine"), "cache")),
              member_as<std::vector<FileAttributes>>(get(boot, "machine"), "attributes")),
+      damage_(damage_files(files_, boot)),
       sockets_({static_cast<std::uint32_t>(self_)}, setup_.addresses, seed_of(boot)),
       program_(with_command(launch, setup_), seed_of(boot), setup_, files_, real_files_, sockets_),
       gaps_(member_as<std::vector<std::string>>(get(boot, "machine"), "survived_gaps")) {}
@@ -158,12 +168,14 @@ void HostedIncarnation::write_effects(JsonWriter& effects) {
 }
 
 void HostedIncarnation::write_members(JsonWriter& answer) {
+  report_.keeps_files = files_.has_written() && !std::exchange(has_reported_files_, true);
   report_.uses_udp = sockets_.uses_udp() && !std::exchange(has_reported_udp_, true);
   if (report_.is_used.empty() && report_.warnings.empty() && report_.executed.empty() &&
-      report_.survived_gaps.empty() && !report_.uses_udp)
+      report_.survived_gaps.empty() && !report_.uses_udp && !report_.keeps_files)
     return;
   answer.key("report").begin_object();
   if (report_.uses_udp) answer.member("uses_udp", true);
+  if (report_.keeps_files) answer.member("keeps_files", true);
   answer.key("used").begin_array();
   for (const auto& [words, is_used] : report_.is_used) answer.value(utf8(words));
   answer.end_array().key("warnings").begin_array();

@@ -48,6 +48,8 @@ class HostedIncarnation {
 
   // Holds what the current step has to report.
   ProgramReport& report() { return report_; }
+  // Returns a sentence for each damage that a fault has done to the files before this start.
+  std::vector<std::string> take_damage() { return std::exchange(damage_, {}); }
   std::vector<std::string> take_opened_files() { return files_.take_opened(); }
   std::vector<std::string> take_opened_paths() { return files_.take_opened_paths(); }
   std::vector<std::string> take_read_files() { return program_.take_read_files(); }
@@ -82,6 +84,7 @@ class HostedIncarnation {
   ProgramReport report_;
   RealFiles real_files_;
   FileCache files_;
+  std::vector<std::string> damage_;
   SocketTable sockets_;
   Stepper program_;
   Gaps gaps_;
@@ -90,6 +93,7 @@ class HostedIncarnation {
   bool wakes_ = false;
   bool is_stopping_ = false;
   bool has_reported_udp_ = false;
+  bool has_reported_files_ = false;
   bool is_thawing_ = false;  // More input comes at this instant, and the program gets all at once.
   bool is_stalled_ = false;
   bool was_stalled_ = false;       // in this incarnation

@@ -43,10 +43,10 @@ class ThreadedChannel final : public Channel {
         incarnation_->queue_line(kind == "boot" ? to_json(event) : std::string(line));
       write_answer(incarnation_->run());
     }
-    log_ = incarnation_->take_log();
+    log_ = take_log();
     return answer_;
   } catch (const ProgramError& error) {
-    log_ = incarnation_ ? incarnation_->take_log() : "";
+    log_ = incarnation_ ? take_log() : "";
     if (incarnation_ && error.rule == program_ended && !incarnation_->is_stop(error)) {
       const std::string excuse = incarnation_->excuse("it ended" + error.ending, error.quote);
       if (!excuse.empty()) throw ProgramError{not_covered, excuse};
@@ -67,6 +67,12 @@ class ThreadedChannel final : public Channel {
   std::string_view log() const override { return log_; }
 
  private:
+  std::string take_log() {
+    std::string log;
+    for (const std::string& sentence : incarnation_->take_damage()) log += sentence + '\n';
+    return log + incarnation_->take_log();
+  }
+
   // The seed is known only at `boot`, so a process of its own answers `hello`.
   void greet(std::string_view hello) {
     hello_ = hello;

@@ -132,7 +132,12 @@ std::vector<std::string> problems_of(Scenario& scenario, const NodeGroup& group)
                             "because a fault names its leader or a follower");
     if (is_asked && scenario.workload->value_size != 0)
       problems.emplace_back(
-          " gets only the bytes that its client sends; remove workload.value_size");
+          " gets only the bytes that its client sends; remove workload.value_size, and see "
+          "client.max_value_size");
+    if (spec->handles_corruption && group.count < 3)
+      scenario.notes.push_back(
+          no_effect_note(formatted("nodes.{}.handles_corruption", group.name),
+                         "sweeps damage only a minority, which needs three nodes"));
     if (spec->client && !is_asked)
       scenario.notes.push_back(
           no_effect_note(formatted("nodes.{}.client", group.name), "no workload asks this group"));

@@ -175,6 +175,7 @@ class ServerChannel final : public Channel {
                                                    visible(seen_.new_version))));
     }
     w.member("ended", ending);
+    if (error.has_segfaulted()) w.member("segfault", true);
     w.member("last_words", words.empty() ? error.quote : words);
     return output;
   }
@@ -191,6 +192,8 @@ class ServerChannel final : public Channel {
           .value(true)
           .end_array();
     }
+    for (const std::string& sentence : incarnation_->take_damage())
+      lines.begin_array().value(sentence).value(true).end_array();
     w.key("effects").begin_array();
     fact_line_ends_.clear();
     commands_.begin_step(*incarnation_);

@@ -195,6 +195,7 @@ struct ServerSpec {
   Named<VersionSpec> versions;
   std::optional<Duration> restart;
   bool handles_write_errors = false;
+  bool handles_corruption = false;
   FileSystem file_system = FileSystem::ext4;
   // Whether a pattern of `roles` or `facts` shows who leads.
   bool states_leader() const;
@@ -249,7 +250,11 @@ struct ServerSpec {
             "null, that is a violation.")
           .at_least(1'000'000),
       field("handles_write_errors", &ServerSpec::handles_write_errors,
-            "For a server: whether a disk error makes its fsync fail. Otherwise the node crashes."),
+            "For a server: whether a disk error makes its fsync fail, after which it may end. "
+            "Otherwise the node crashes."),
+      field("handles_corruption", &ServerSpec::handles_corruption,
+            "For a server: whether the group promises right answers although files of a minority "
+            "are damaged. Sweeps then flip bits and truncate files, and a damaged server may end."),
       field("file_system", &ServerSpec::file_system,
             "For a server: the guarantees in a power loss. posix promises only what was synced.")};
 };

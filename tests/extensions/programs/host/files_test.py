@@ -161,10 +161,10 @@ while ctypes.memset(page, 120, 1) and c.fsync(f): pass"""
 
     def test_corruption_flips_a_bit(self):
         rot = {"nodes": 1, "on_recovery": "undetected", "bounded": False}
-        found = self.outcomes(EMPTY + "os.write(f, bytes(9)); os.sync()",
+        found = self.outcomes(EMPTY + "os.write(f, b'\\3' + bytes(99)); os.sync()",
                               "sum(bin(ord(each)).count('1') for each in read('a'))",
                               [{"at": "800ms", "bit_rot": rot}, KILL], seeds=6)
-        self.assertEqual(max(found), 1)
+        self.assertLessEqual(found, {1, 3})
 
 
 @pytest.mark.long
