@@ -311,7 +311,8 @@ void World::start(NodeId id) {
           .node_count = node_count(),
           .monotonic = node.clock.monotonic(local),
           .proxy_calls = &proxy_calls_,
-          .sockets = node.has_tcp() ? &messaging_.tcp() : nullptr};
+          .sockets = node.has_tcp() ? &messaging_.tcp() : nullptr,
+          .restarts = counters_.restarts};
 }
 
 // If the step's write fails and the process handles that, takes the write back with all that waits

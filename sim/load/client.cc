@@ -7,10 +7,11 @@ namespace ballast {
 namespace {
 
 // Returns the workload with its conflicting options resolved. Recorded jobs replace the arrival
-// process, and read_back is off for a script or a workload without reads.
+// process, and a script or a workload without reads gets no reads that it has not planned.
 Workload effective_workload(Workload workload) {
   if (workload.jobs.recorded_count() > 0) workload.arrivals = Replay{};
-  if (workload.script || workload.operations.read == 0) workload.read_back = false;
+  if (workload.script || workload.operations.read == 0)
+    workload.read_back = workload.read_after_restart = false;
   return workload;
 }
 
@@ -143,7 +144,7 @@ void Client::fire(std::uint32_t timer, StepContext& context) {
       pause > Duration{}) {
     set_timer(timer, pause, context);
   } else if (timer >= first_think_timer) {
-    begin_request(timer - first_think_timer, command_generator_.next(), context);
+    begin_random_request(timer - first_think_timer, context);
   } else if (request_source_ == RequestSource::recording) {
     play_recording(context);
   } else {
@@ -177,14 +178,24 @@ void Client::begin_arrival(StepContext& context) {
   if (const auto delay = arrivals_.next_delay(elapsed, load_faults_.pace)) {
     set_timer(arrival_timer, *delay, context);
   }
+  if (!jobs_) return begin_random_request(sessions_.acquire(), context);
   const Command command = command_generator_.next();
-  if (jobs_) {
-    if (!jobs_->opens_session(command)) return;
-    // begin_request() would send an earlier user's follow-up request, if one is due, in place of
-    // this new command. So the follow-ups that are due go first.
-    begin_due_follow_ups(context);
-  }
+  if (!jobs_->opens_session(command)) return;
+  // begin_request() would send an earlier user's follow-up request, if one is due, in place of this
+  // new command. So the follow-ups that are due go first.
+  begin_due_follow_ups(context);
   begin_request(sessions_.acquire(), command, context);
+}
+
+void Client::begin_random_request(std::uint32_t session_index, StepContext& context) {
+  if (workload_.read_after_restart) {
+    if (const std::optional<Command> read = restart_reads_.take(context.restarts)) {
+      begin_request(session_index, *read, context);
+      sessions_[session_index].origin = RequestOrigin::restart_read;
+      return;
+    }
+  }
+  begin_request(session_index, command_generator_.next(), context);
 }
 
 // Sends the follow-up request of each user whose think time is over. The command is left empty,

@@ -96,6 +96,7 @@ class Client final : public Process {
   void play_script(StepContext& context);
   void play_recording(StepContext& context);
   void begin_arrival(StepContext& context);
+  void begin_random_request(std::uint32_t session_index, StepContext& context);
   void begin_due_follow_ups(StepContext& context);
   void begin_extra_reads(StepContext& context);
   // In a partly open loop (Schroeder, Wierman and Harchol-Balter, NSDI 2006), users arrive whatever
@@ -143,6 +144,7 @@ class Client final : public Process {
   ClonePtr<JobSource> jobs_;
   ReadBackQueue read_backs_;
   FinalReadQueue final_reads_;
+  RestartReadQueue restart_reads_;
 
   SessionTable sessions_;
   // All entries of a queue have the same delay, so appending keeps it in time order as long as the

@@ -37,6 +37,7 @@ void Client::begin_request(std::uint32_t session_index, const Command& requested
     session.has_reply_begun = false;
   }
   final_reads_.note_command(requested);
+  if (workload_.read_after_restart) restart_reads_.note_command(requested);
   retry_budget_.record_request();
 
   const bool is_job = command.operation == Operation::work;
@@ -329,6 +330,8 @@ void Client::end_request(std::uint32_t session_index, Completion outcome, std::i
     final_reads_.note_read_ended();
     if (!final_reads_.empty()) arm_deadline_timer(now + 1_ns, context);
   }
+  if (session.origin == RequestOrigin::restart_read && outcome == Completion::ok)
+    restart_reads_.note_successful_read(session.command.key);
   // After a timeout or a retry, the client closes the connections that still owe an answer.
   if (context.sockets != nullptr && (outcome == Completion::info || session.was_retry_due)) {
     session.connections.close_unanswered(context);

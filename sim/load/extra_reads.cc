@@ -1,6 +1,7 @@
 #include "sim/load/extra_reads.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace ballast {
 
@@ -31,6 +32,15 @@ std::optional<PlannedRead> FinalReadQueue::take() {
   queued_.pop();
   ++outstanding_;
   return next;
+}
+
+// The reads go round the keys, so that one which cannot be read does not keep back the others.
+std::optional<Command> RestartReadQueue::take(std::uint64_t restarts) {
+  if (std::exchange(restarts_, restarts) != restarts) unread_keys_ = changed_keys_;
+  if (unread_keys_.empty()) return std::nullopt;
+  const auto next = unread_keys_.upper_bound(last_key_);
+  last_key_ = next == unread_keys_.end() ? *unread_keys_.begin() : *next;
+  return Command{.operation = Operation::read, .key = last_key_};
 }
 
 }  // namespace ballast

@@ -17,6 +17,14 @@ struct PlannedRead {
   Command command() const { return {.operation = Operation::read, .key = key}; }
 };
 
+// Whether the command carries a value to store, or removes one.
+inline bool may_change_key(const Command& command) {
+  const bool may_store_zero = command.operation == Operation::delete_ ||
+                              command.operation == Operation::write ||
+                              command.operation == Operation::cas;
+  return command.operation != Operation::administer && (command.value != 0 || may_store_zero);
+}
+
 // Implements Workload::read_back. Once the client has seen a new value, it reads the key from
 // several servers. A server that still returns the old value has served a stale read.
 class ReadBackQueue {
@@ -45,13 +53,8 @@ class FinalReadQueue {
   FinalReadQueue(const std::optional<FinalReads>& schedule, std::uint32_t target_count)
       : schedule_(schedule), target_count_(target_count) {}
 
-  // Remembers the key of a command that carries a value to store.
   void note_command(const Command& command) {
-    if (!schedule_ || command.operation == Operation::administer) return;
-    const bool may_store_zero = command.operation == Operation::delete_ ||
-                                command.operation == Operation::write ||
-                                command.operation == Operation::cas;
-    if (command.value != 0 || may_store_zero) changed_keys_.insert(command.key);
+    if (schedule_ && may_change_key(command)) changed_keys_.insert(command.key);
   }
   // Queues the reads of every server whose turn has come. Returns the time of the next turn, or
   // Time::max() if there is none.
@@ -80,6 +83,26 @@ class FinalReadQueue {
   std::uint32_t outstanding_ = 0;
   std::set<std::uint64_t> changed_keys_;
   Ring<PlannedRead> queued_;
+};
+
+// Implements Workload::read_after_restart. Nobody knows how long a recovery takes, so these reads
+// have no timetable. The client asks for one whenever it would otherwise begin a random request.
+class RestartReadQueue {
+ public:
+  void note_command(const Command& command) {
+    if (may_change_key(command)) changed_keys_.insert(command.key);
+  }
+  // Returns the next read, if there is one. `restarts` counts the restarts of all nodes so far, and
+  // a new one makes all keys due again.
+  std::optional<Command> take(std::uint64_t restarts);
+  // A key stays due until this is called, so no session writes while another one still reads.
+  void note_successful_read(std::uint64_t key) { unread_keys_.erase(key); }
+
+ private:
+  std::uint64_t restarts_ = 0;
+  std::uint64_t last_key_ = 0;
+  std::set<std::uint64_t> changed_keys_;
+  std::set<std::uint64_t> unread_keys_;
 };
 
 }  // namespace ballast

@@ -83,7 +83,7 @@ class RequestParts {
   std::vector<bool> is_answered_;  // A single part is the common case, and does without this.
 };
 
-enum class RequestOrigin : std::uint8_t { workload, read_back, final_read };
+enum class RequestOrigin : std::uint8_t { workload, read_back, final_read, restart_read };
 
 // Holds one request of a client at a time, from its first attempt to its end.
 struct ClientSession {

@@ -185,6 +185,7 @@ struct Workload {
   bool read_back = false;     // A client rereads each new value from several servers.
   bool write_once = false;    // Each write goes to a new key.
   std::optional<FinalReads> final_reads;
+  bool read_after_restart = false;
   std::uint64_t keys = 1;
   Popularity popularity;
   std::uint64_t value_size = 0;
@@ -278,6 +279,11 @@ struct Workload {
       field("final_reads", &Workload::final_reads,
             "Makes each client read all keys that it has tried to change, from one server after "
             "the other. Random requests pause meanwhile.")
+          .under("Reads"),
+      field("read_after_restart", &Workload::read_after_restart,
+            "Whether each client, after any restart of a node, first reads all keys that it has "
+            "tried to change, so that no later write hides a loss. These reads take the place of "
+            "random requests, and are repeated until they succeed.")
           .under("Reads"),
       field("keys", &Workload::keys,
             "How many keys there are; by default as many as a recording needs.")

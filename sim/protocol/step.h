@@ -42,6 +42,7 @@ struct StepContext {
   std::uint64_t timer_key = 0;   // of the timer that has fired
   Sockets* sockets = nullptr;    // null for a node without TCP
   ConnectionId connection = {};  // of the message that the step handles
+  std::uint64_t restarts = 0;    // This counts the restarts of all nodes. Only clients may look.
 
   bool suspects(NodeId node) const;
   ConnectionId connect(NodeId peer, Duration timeout = {}) {

@@ -331,11 +331,13 @@ void note_workload(const Scenario& s, const Notes& scenario_notes) {
     jobs->notes(notes.within(jobs.name(), spec.changed(jobs.config, spec.defaults)));
   }
   if (!asks_for(workload, Operation::read))
-    notes.unused({"spread_reads", "read_back"}, "the clients do not read");
+    notes.unused({"spread_reads", "read_back", "read_after_restart"}, "the clients do not read");
   else if (workload.script)
-    notes.unused({"read_back"}, "the script lists every request");
+    notes.unused({"read_back", "read_after_restart"}, "the script lists every request");
   else if (s.has_pinned_clients())
     notes.unused({"sticky", "read_back"}, "a client of this protocol keeps to one node");
+  if (workload.recorded_count() > 0)
+    notes.unused({"read_after_restart"}, "the recording lists every request");
   const bool only_jobs =
       !workload.script && workload.operations.work == workload.operations.total();
   if (!asks_for(workload, Operation::work)) {

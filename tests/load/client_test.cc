@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <set>
 
 #include "tests/load/fixture.h"
 #include "tests/support/print.h"
@@ -54,6 +55,35 @@ TEST_CASE("an operation is invoked when it is due, and returns when it is answer
   CHECK(fixture.asked().empty());
   fixture.run_until(24_ms);
   CHECK(fixture.asked().at(0).request.id == RequestId{me, 0, 2});
+}
+
+TEST_CASE("after a restart, a client reads each key that it has changed before it changes any") {
+  Workload w = closed({.read = 1, .write = 1000});
+  w.keys = 50;
+  w.read_after_restart = true;
+  ClientFixture fixture(w);
+  const auto next = [&](Outcome outcome) {
+    fixture.run_until(fixture.now - Time{} + 10_ms);
+    const Request request = fixture.asked().at(0).request;
+    fixture.answer(request.id, {outcome, 0, {}});
+    return request.command;
+  };
+  std::set<std::uint64_t> written;
+  for (int restart = 0; restart < 2; ++restart) {
+    for (int i = 0; i < 10; ++i) {
+      const Command command = next(Outcome::ok);
+      REQUIRE(command.operation == Operation::write);
+      written.insert(command.key);
+    }
+    ++fixture.restarts;
+    for (int i = 0; i < 30; ++i) CHECK(next(Outcome::failed).operation == Operation::read);
+    std::set<std::uint64_t> read;
+    for (std::size_t i = 0; i < written.size(); ++i) {
+      const Command command = next(Outcome::ok);
+      if (command.operation == Operation::read) read.insert(command.key);
+    }
+    CHECK(read == written);
+  }
 }
 
 TEST_CASE("a session without think time still leaves a nanosecond between operations") {

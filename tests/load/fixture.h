@@ -31,6 +31,8 @@ class ClientFixture {
     step([&](StepContext& context) { client.start(context); });
   }
 
+  std::uint64_t restarts = 0;
+
   // Lets the timers fire that are due by then, one after the other.
   void run_until(Duration end) {
     for (;;) {
@@ -71,6 +73,7 @@ class ClientFixture {
   void step(Handler handler) {
     Effects effects;
     StepContext context{NodeId{9}, {}, now, nullptr, &pools_, &effects};
+    context.restarts = restarts;
     handler(context);
     for (const TimerChange& change : effects.timers) timers_[change.timer] = now + change.min;
     for (const Outgoing& outgoing : effects.sends) {

@@ -22,6 +22,7 @@ void use_script(Workload& workload, std::vector<ScriptedOperation> operations) {
   workload.start = {};
   workload.stop.reset();
   workload.final_reads.reset();
+  workload.read_after_restart = false;
   workload.spread_reads = workload.sticky = workload.read_back = workload.write_once = false;
 }
 
