@@ -7,9 +7,11 @@
 #include <vector>
 
 #include "sim/kernel/world.h"
+#include "sim/nemesis/restart_runs.h"
 #include "sim/run/round_trip.h"
 #include "sim/run/run.h"
 #include "sim/scenario/cross_validation.h"
+#include "sim/scenario/programs.h"
 #include "sim/scenario/stores.h"
 
 namespace ballast {
@@ -29,16 +31,26 @@ constexpr std::uint32_t max_store_nodes = 9;
 // No smaller group keeps a majority when it loses a node.
 constexpr std::uint32_t min_fault_tolerant_nodes = 3;
 
-// Notes when the first request succeeds, and counts the first group's writes by their kind.
+// Notes when the first request succeeds, which nodes keep files, and what the first group writes
+// and sends.
 class BaselineRecorder final : public Recorder {
  public:
   explicit BaselineRecorder(const Scenario& scenario) : members_(scenario.groups.front().count) {}
 
-  OccurrenceMask wants() const override { return mask_of(OccurrenceKind::persisted); }
+  OccurrenceMask wants() const override {
+    return mask_of(OccurrenceKind::persisted) | mask_of(OccurrenceKind::sent);
+  }
   bool wants_states() const override { return false; }
   void see(const Occurrence& seen, const World& world) override {
-    if (seen.what != OccurrenceKind::persisted || seen.node.value > members_) return;
+    if (world.process(seen.node).keeps_files()) nodes_with_files.insert(seen.node);
+    if (seen.node.value > members_) return;
+    if (seen.what == OccurrenceKind::sent && seen.peer != seen.node && seen.peer.value <= members_)
+      message_kinds.emplace(world.pools()[seen.payload].message_name(seen.payload.slot));
+    if (seen.what != OccurrenceKind::persisted) return;
     const std::uint64_t end = world.machine(seen.node).disk.written();
+    const std::string_view last_record = world.process(seen.node).record_name(end - 1);
+    record_kinds.emplace(last_record);
+    if (first_answer_at) steady_record_kinds.emplace(last_record);
     for (std::uint64_t record = end - seen.records; record < end; ++record)
       ++writes_by_kind_[std::string(world.process(seen.node).write_kind(record))];
   }
@@ -57,10 +69,33 @@ class BaselineRecorder final : public Recorder {
   }
 
   std::optional<Time> first_answer_at;
+  std::set<NodeId> nodes_with_files;
+  std::set<std::string> record_kinds, steady_record_kinds, message_kinds;
 
  private:
   std::uint32_t members_;
   std::map<std::string, std::uint64_t> writes_by_kind_;
+};
+
+// Notes the first success of all, and the first of a request that began after a restart.
+class RecoveryRecorder final : public Recorder {
+ public:
+  explicit RecoveryRecorder(Time restart) : restart_(restart) {}
+
+  OccurrenceMask wants() const override { return {}; }
+  bool wants_states() const override { return false; }
+  void see(const Occurrence&, const World&) override {}
+  void line(const HistoryLine& line) override {
+    const ClientOperation& operation = *line.operation;
+    if (!operation.succeeded()) return;
+    std::optional<Time>& first = operation.invoked > restart_ ? recovered_at : first_answer_at;
+    if (!first) first = operation.returned;
+  }
+
+  std::optional<Time> first_answer_at, recovered_at;
+
+ private:
+  Time restart_;
 };
 
 // Notes whether a timer that a fault has fired makes its node send a message.
@@ -91,21 +126,26 @@ class ForcedTimerRecorder final : public Recorder {
 bool serves_clients(Scenario scenario) {
   if (!is_valid(scenario)) return false;
   const RunOutcome outcome = run(scenario, demands_of(scenario));
-  return outcome.violations.empty() &&
+  return outcome.violations.empty() && outcome.operations.invoked > 0 &&
          std::ranges::all_of(outcome.operations.by_kind, [](const auto& each) {
            return each.second.ok * 2 >= each.second.invoked;
          });
 }
 
-// The code may have its size or its quorum built in, so three nodes must work while one is down.
-// Scenarios whose settings may refer to particular nodes keep their size.
-bool works_with_three_nodes(Scenario scenario) {
+// Whether some setting may refer to particular nodes. Such a scenario keeps its size.
+bool may_name_nodes(const Scenario& scenario) {
   const NetworkSpec& network = scenario.network;
+  return !network.zones.empty() || !std::holds_alternative<FullMesh>(network.topology) ||
+         !network.links.empty() || !network.messages.empty() ||
+         std::ranges::any_of(scenario.groups,
+                             [](const NodeGroup& each) { return !each.variants.empty(); });
+}
+
+// The code may have its size or its quorum built in, so three nodes must work while one is down.
+bool works_with_three_nodes(Scenario scenario) {
   if (scenario.groups.size() > 1 || scenario.groups[0].count <= min_fault_tolerant_nodes ||
-      !scenario.groups[0].variants.empty())
+      may_name_nodes(scenario))
     return false;
-  if (!network.zones.empty() || !std::holds_alternative<FullMesh>(network.topology)) return false;
-  if (!network.links.empty() || !network.messages.empty()) return false;
   scenario.groups[0].count = min_fault_tolerant_nodes;
   scenario.faults.emplace_back().action = Crash{Selector::of({NodeId{min_fault_tolerant_nodes}})};
   return serves_clients(std::move(scenario));
@@ -177,6 +217,68 @@ bool stores_keys_independently(Scenario scenario, const Baseline& baseline) {
   return serves_clients(std::move(scenario));
 }
 
+// Returns the indexes of the groups that have one of these nodes, and are not spared.
+std::vector<std::size_t> groups_of(const std::set<NodeId>& nodes, const Scenario& scenario) {
+  std::vector<std::size_t> found;
+  const std::vector<Group> groups = scenario.node_groups();
+  for (std::size_t i = 0; i < scenario.groups.size(); ++i) {
+    if (!scenario.groups[i].is_spared &&
+        std::ranges::any_of(groups[i].nodes, [&](NodeId node) { return nodes.contains(node); }))
+      found.push_back(i);
+  }
+  return found;
+}
+
+// Kills all nodes with files once they have served for a while. Returns nothing unless requests
+// succeed both before and after that.
+std::optional<RestartTimes> measure_restart(Scenario scenario, const Baseline& baseline) {
+  std::vector<NodeId> nodes;
+  for (const std::size_t group : baseline.groups_with_files)
+    std::ranges::copy(scenario.node_groups()[group].nodes, std::back_inserter(nodes));
+  Fault& kill = scenario.faults.emplace_back();
+  // Another number of nodes may need another election for its first answer.
+  kill.at = baseline.first_answer_at + inactivity_timeout_of(scenario);
+  kill.lasts = Fault::min_firing_gap;
+  kill.action = Crash{.nodes = Selector::of(nodes), .refuse = true};
+  scenario.duration += kill.at - Time{};
+  scenario.budget.events = max_baseline_events * 2;
+  if (!is_valid(scenario)) return std::nullopt;
+  RecoveryRecorder recorder(kill.at);
+  const RunOutcome outcome =
+      run(scenario, baseline_demands(scenario).for_measuring(), {.recorder = &recorder});
+  if (!recorder.first_answer_at || !recorder.recovered_at) return std::nullopt;
+  return RestartTimes{*recorder.first_answer_at, outcome.metrics.requests.answered.quantile({1, 2}),
+                      *recorder.recovered_at - kill.at};
+}
+
+// An event may fail to come just because the node that would state it is gone. And a profile that
+// never takes a majority down says that the data may rest on the replicas alone.
+bool may_run_alone(const Scenario& scenario, const Profile& profile, const NodeGroup& store) {
+  if (scenario.has_template() || scenario.has_pinned_clients() || may_name_nodes(scenario) ||
+      std::ranges::any_of(scenario.check.events, is_eventually))
+    return false;
+  return store.count == 1 ||
+         (!profile.all_down.is_zero() && !scenario.is_pinned("nodes." + store.name + ".count") &&
+          programs().may_shrink(scenario, store));
+}
+
+// A single client reads all keys after a restart before it overwrites any.
+Scenario alone(Scenario scenario, const Baseline& baseline) {
+  scenario.groups[*baseline.store_group].count = 1;
+  if (!scenario.is_pinned("workload.clients")) scenario.workload->clients = 1;
+  return scenario;
+}
+
+// If the nodes do not recover, the runs of restarts will show why. Their first start stands in.
+void measure_restarts(const Scenario& scenario, const Profile& profile, Baseline& baseline) {
+  const RestartTimes of_first_start{baseline.first_answer_at, baseline.median_latency,
+                                    baseline.first_answer_at - Time{}};
+  baseline.restart_times = measure_restart(scenario, baseline).value_or(of_first_start);
+  if (baseline.store_group &&
+      may_run_alone(scenario, profile, scenario.groups[*baseline.store_group]))
+    baseline.restart_times_alone = measure_restart(alone(scenario, baseline), baseline);
+}
+
 Baseline measure_baseline(Scenario scenario, const Profile& profile) {
   Baseline baseline;
   if (!may_be_shortened(scenario) || !scenario.faults.empty() || scenario.until ||
@@ -186,7 +288,7 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
                  !profile.dense_share.is_zero() && scenario.all_have(Ability::instant_start),
              may_write_keys_once = !profile.write_once_share.is_zero();
   if (!may_draw_dense_runs && !may_write_keys_once && profile.event_cap_share.is_zero() &&
-      profile.episode_share.is_zero())
+      profile.episode_share.is_zero() && profile.restart_share.is_zero())
     return baseline;
   scenario.seed = 1;  // The result must not depend on which seed of a sweep asks first.
   scenario.expect.reset();
@@ -204,10 +306,17 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
   // A command may take the whole run, and faults must not wait for its end.
   if (scenario.has_template()) baseline.first_answer_at = Time{} + scenario.workload->start;
   baseline.rare_writes = recorder.rare_writes();
+  baseline.record_kinds.assign(recorder.record_kinds.begin(), recorder.record_kinds.end());
+  baseline.steady_record_kinds.assign(recorder.steady_record_kinds.begin(),
+                                      recorder.steady_record_kinds.end());
+  baseline.message_kinds.assign(recorder.message_kinds.begin(), recorder.message_kinds.end());
+  baseline.groups_with_files = groups_of(recorder.nodes_with_files, scenario);
   const std::vector<Store> stores = stores_of(scenario);
-  if (stores.size() != 1 || stores[0].groups[0]->count > max_store_nodes) return baseline;
-  const NodeGroup& store = *stores[0].groups[0];
-  baseline.store_group = &store - scenario.groups.data();
+  if (stores.size() == 1 && stores[0].groups[0]->count <= max_store_nodes)
+    baseline.store_group = stores[0].groups[0] - scenario.groups.data();
+  if (allows_restart_runs(profile, baseline)) measure_restarts(scenario, profile, baseline);
+  if (!baseline.store_group) return baseline;
+  const NodeGroup& store = scenario.groups[*baseline.store_group];
   baseline.min_store_nodes = may_draw_dense_runs && works_with_three_nodes(scenario)
                                  ? min_fault_tolerant_nodes
                                  : store.count;
@@ -244,6 +353,26 @@ const RunMix& BaselineRuns::mix(const Scenario& scenario, const Profile& profile
   const std::scoped_lock lock(shared_->mutex);
   if (!shared_->mix) shared_->mix = estimate(scenario, profile, baseline);
   return *shared_->mix;
+}
+
+bool shrink_store(Scenario& scenario, const Baseline& baseline) {
+  if (!baseline.restart_times_alone) return false;
+  Scenario smaller = alone(scenario, baseline);
+  if (scenario.groups[*baseline.store_group].count > 1) {
+    constexpr std::int64_t trial_requests = 40;
+    const RestartTimes& times = *baseline.restart_times_alone;
+    Scenario trial = smaller;
+    trial.seed = 1;  // The baseline has measured the time of the first answer with this seed.
+    trial.expect.reset();
+    trial.check.drop_later_phases();
+    trial.workload->start = times.first_answer_at - Time{};
+    const Duration length = times.recovery_time + times.median_latency * trial_requests;
+    trial.duration = trial.workload->start + length;
+    trial.workload->arrivals = Closed{.think = Distribution::constant(length / trial_requests)};
+    if (!serves_clients(std::move(trial))) return false;
+  }
+  scenario = std::move(smaller);
+  return true;
 }
 
 bool may_be_shortened(const Scenario& scenario) {

@@ -14,6 +14,13 @@
 
 namespace ballast {
 
+// How long a system takes to serve its clients, at first and after a restart.
+struct RestartTimes {
+  Time first_answer_at;
+  Duration median_latency;
+  Duration recovery_time;  // It lasts from a kill of all nodes with files to the next success.
+};
+
 // What short runs without random faults have shown about a scenario.
 struct Baseline {
   // These two are extrapolated to the scenario's whole duration. They are 0 if the profile needs no
@@ -25,6 +32,16 @@ struct Baseline {
   Time first_answer_at;
   // The kinds of writes that the first group has made, apart from the most frequent kind.
   std::vector<std::string> rare_writes;
+  // The types of the records that the first group has written, and of the messages that its nodes
+  // have sent to each other.
+  std::vector<std::string> record_kinds;
+  std::vector<std::string> message_kinds;
+  // It has also written these types after its first answer, so a fault can expect more of them.
+  std::vector<std::string> steady_record_kinds;
+  // This indexes the groups that have written files, and are not spared. If there are any, and the
+  // profile has runs of restarts, `restart_times` is known.
+  std::vector<std::size_t> groups_with_files;
+  RestartTimes restart_times;
 
   // Indexes the group that keeps the clients' data. It is empty unless there is exactly one store,
   // and a small one. The fields below are valid only if it is set.
@@ -39,6 +56,8 @@ struct Baseline {
   // `why_no_fresh_keys` has a note for the user.
   bool supports_fresh_keys = false;
   std::string why_no_fresh_keys;
+  // This is set if the store was seen to work with one node and one client.
+  std::optional<RestartTimes> restart_times_alone;
 };
 
 // Makes the runs once, when they are first needed. Threads and copies may share the result.
@@ -59,6 +78,11 @@ class BaselineRuns {
   };
   std::shared_ptr<Shared> shared_ = std::make_shared<Shared>();
 };
+
+// Leaves the store one node and one client, if the baseline allows that and a short run shows that
+// the scenario's present options do too. A drawn option may ask for a replica, for example. Returns
+// whether it has done so.
+bool shrink_store(Scenario& scenario, const Baseline& baseline);
 
 // Whether a sweep may cut the scenario's duration. That takes a workload without a timetable (a
 // script, a stop time, a rate curve, or replayed arrivals), whose later part would be

@@ -20,6 +20,7 @@ struct NemesisStream {
   static constexpr std::uint64_t of(Family family) {
     return static_cast<std::uint64_t>(family) + 1;
   }
+  static constexpr std::uint64_t restarts = 999;
   // This stream chooses the episodes of a run and their times. Each episode has a stream too.
   static constexpr std::uint64_t episodes = 1000;
   static constexpr std::uint64_t of_episode(std::uint64_t number) { return episodes + 1 + number; }

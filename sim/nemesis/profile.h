@@ -116,6 +116,7 @@ struct Profile {
   std::vector<EpisodeKind> episodes{EpisodeKind::failover, EpisodeKind::late_wakeup,
                                     EpisodeKind::recovery, EpisodeKind::leader_changes,
                                     EpisodeKind::rare_write};
+  Ratio restart_share{0, 1};  // This is a share of the runs, and only for nodes with files.
   // Each of the next five is the share of runs with that style of faults or clients.
   Ratio few_families_share{1, 4};
   Ratio triggered_share{1, 2};
@@ -180,6 +181,12 @@ struct Profile {
             "of up to nine nodes, in a scenario that has no faults and could end early; see "
             "`short_run_share`. If no timer can force an election, episodes get most of this "
             "share. Dense runs check only safety, so a scenario that names `liveness` gets none."),
+      field("restart_share", &Profile::restart_share,
+            "For nodes that keep files: the share of runs in which busy clients build state on a "
+            "healthy network, the nodes are killed, stopped or lose power again and again, and the "
+            "clients read everything after each restart. A store gets a single node if it works "
+            "so, unless `all_down` is 0. Needs \"crash\" in `families`, and a scenario that has "
+            "no faults and could end early; see `short_run_share`."),
       field("write_once_share", &Profile::write_once_share,
             "The share of runs whose clients write each key once, or append to lists if the store "
             "has them, and in the end read all keys from every server. Applies as `dense_share` "

@@ -8,6 +8,7 @@
 #include "sim/base/mean.h"
 #include "sim/base/sentence.h"
 #include "sim/nemesis/episodes/episodes.h"
+#include "sim/nemesis/restart_runs.h"
 #include "sim/nemesis/scenario_odds.h"
 #include "sim/nemesis/spared.h"
 #include "sim/nemesis/variations.h"
@@ -93,9 +94,7 @@ std::vector<std::string> rare_writes_of(const NodeGroup& group, const Baseline& 
   };
   if (group.abilities.has(Ability::visible_steps)) add(WriteKinds::replace);
   if (!group.abilities.has(Ability::threads)) return kinds;
-  for (const std::string_view kind :
-       {WriteKinds::create, WriteKinds::rename, WriteKinds::remove, WriteKinds::truncate})
-    add(kind);
+  for (const std::string_view kind : WriteKinds::rare_in_files) add(kind);
   return kinds;
 }
 
@@ -355,7 +354,7 @@ bool hunts_stale_reads(const Scenario& scenario, const Profile& profile, const B
       });
 }
 
-// A wide run is any run that is not dense. It keeps the scenario's nodes and the pace of its
+// A wide run has episodes or families. It keeps the scenario's nodes and the pace of its
 // clients, and spreads episodes or the profile's families over its duration.
 void draw_wide_run(Scenario& scenario, const Profile& profile, const Baseline& baseline,
                    RunStyle style, Stream& run_kind_random) {
@@ -414,8 +413,15 @@ Scenario draw_run(Scenario scenario, const Profile& profile, const Baseline& bas
                                                              !pins_allow_fresh_keys(scenario) ||
                                                              !baseline.why_no_fresh_keys.empty());
   const std::size_t own_faults = scenario.faults.size();
-  style == RunStyle::dense ? draw_dense_run(scenario, profile, baseline, random)
-                           : draw_wide_run(scenario, profile, baseline, style, random);
+  if (style == RunStyle::dense) {
+    draw_dense_run(scenario, profile, baseline, random);
+  } else if (style == RunStyle::restarts) {
+    draw_restart_run(scenario, profile, baseline,
+                     !scenario.has_template() && !scenario.has_pinned_clients() &&
+                         pinned_against_dense_runs(scenario).empty());
+  } else {
+    draw_wide_run(scenario, profile, baseline, style, random);
+  }
   // One fault during a template's setup would delay all others; see FaultInjector::resume().
   for (std::size_t i = own_faults; i < scenario.faults.size() && scenario.has_template(); ++i) {
     Fault& fault = scenario.faults[i];
@@ -555,6 +561,9 @@ std::string_view pinned_against_dense_runs(const Scenario& scenario) {
 
 RunStyle style_of_run(const Scenario& original, const Profile& profile, std::uint64_t seed,
                       const BaselineRuns& baseline_runs) {
+  if (allows_restart_runs(profile, baseline_runs.of(original, profile)) &&
+      profile.restart_share.happens(swarm_stream(seed, SwarmStream::restart_style).next()))
+    return RunStyle::restarts;
   Stream random = swarm_stream(seed, SwarmStream::style);
   return baseline_runs.mix(original, profile, estimate_run_mix).draw(random);
 }

@@ -25,7 +25,7 @@ std::optional<Profile> find_profile(std::string_view name);
 // Random faults need not end. So a scenario with clients gets a liveness check that first heals a
 // quorum (the core), in place of one that waits for the scheduled ends. Dense runs get no liveness
 // check. Real servers get episodes in place of dense runs, because nothing can force their
-// elections.
+// elections. Nodes that keep files also get runs of restarts.
 //
 // For many seeds of one scenario, pass the same `baseline_runs`, or each call repeats those runs.
 Scenario with_random_faults(const Scenario& original, const Profile& profile, std::uint64_t seed,

@@ -13,7 +13,10 @@ namespace ballast {
 //   families  draws the profile's families of faults at random times
 //   episodes  packs short sequences of related faults; see sim/nemesis/episodes/episodes.h
 //   dense     is short, and forces many elections; see sim/nemesis/dense_runs.cc
-enum class RunStyle : std::uint8_t { families, episodes, dense };
+//   restarts  builds state in files, and restarts their nodes; see sim/nemesis/restart_runs.h. Its
+//             cost lies in the starts of processes and not in events, so it has a share of the
+//             seeds, and no part in the mix
+enum class RunStyle : std::uint8_t { families, episodes, dense, restarts };
 
 class RunMix {
  public:

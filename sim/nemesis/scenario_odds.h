@@ -23,6 +23,9 @@ enum class SwarmStream : std::uint64_t {
   server_startup = 6,
   episodes = 7,
   style = 8,
+  // These two decide whether a run is one of restarts, and on its variations.
+  restart_style = 9,
+  restarts = 10,
 };
 
 // Random latencies stay far below the timeouts, or no algorithm could make progress.

@@ -1,6 +1,7 @@
 // The effects that a step requests, as data. The host executes them; the algorithm never does.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -66,6 +67,7 @@ struct WriteKinds {
   static constexpr std::string_view remove = "remove";
   static constexpr std::string_view truncate = "truncate";
   static constexpr std::string_view write = "write";
+  static constexpr std::array rare_in_files{create, rename, remove, truncate};
 };
 
 // The effects of one step. Timers act at once, and messages that are sent ahead leave at once.
