@@ -85,6 +85,12 @@ Workload Workload::for_template() {
   return workload;
 }
 
+std::uint64_t OperationMix::built_in_total() const {
+  std::uint64_t sum = total();
+  for (const auto& [operation, weight] : custom) sum -= weight;
+  return sum;
+}
+
 std::size_t Workload::recorded_count() const {
   const auto* replay = std::get_if<Replay>(&arrivals);
   return jobs.recorded_count() > 0 || replay == nullptr ? jobs.recorded_count()
@@ -107,8 +113,8 @@ std::string Workload::problem() const {
   }
   if (has_fresh_keys() && (!key_names.empty() || recorded_count() > 0))
     return "write_once and append choose their own keys, and go with no recording or key_names";
-  if (write_once && operations.total() > std::uint64_t{operations.read} + operations.write)
-    return "write_once goes only with the operations read and write";
+  if (write_once && operations.built_in_total() > std::uint64_t{operations.read} + operations.write)
+    return "write_once goes only with the operations read and write, and with custom ones";
   if (key_names.empty()) return {};
   if (key_names.size() > max_keys) return "there are more key_names than there may be keys";
   const auto is_nameless = [&](const ScriptedOperation& each) {

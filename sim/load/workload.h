@@ -115,6 +115,7 @@ struct OperationMix {
   using Weights = std::vector<std::pair<Operation, std::uint32_t>>;
   Weights weights() const;
   std::uint64_t total() const;
+  std::uint64_t built_in_total() const;
 };
 // Accepts only the custom operations that `out` has already, so that a misspelt key is an error.
 bool read(const Value& v, OperationMix& out, Reader& r, const Limits& limits = {});

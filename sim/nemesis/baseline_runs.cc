@@ -327,8 +327,6 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
     return baseline;
   if (workload.operations.read == 0 || workload.operations.write + workload.operations.append == 0)
     return baseline;
-  // A run with fresh keys has a mix of its own, which would leave the user's operations untested.
-  if (std::ranges::any_of(operations_of(workload), is_custom)) return baseline;
   baseline.supports_fresh_keys =
       workload.has_fresh_keys() || stores_keys_independently(scenario, baseline);
   if (!baseline.supports_fresh_keys) {

@@ -162,6 +162,18 @@ void add_faults_for_final_reads(Scenario& scenario, const Profile& profile, std:
     add(Family::leadership, reads.turn(i), FireTimer{Selector::of({nodes[i]})});
 }
 
+// Custom operations keep their share, and the scenario's own keys.
+OperationMix mix_for_fresh_keys(const OperationMix& given, bool writes_once) {
+  constexpr std::uint32_t parts = 1 + WriteOnceOdds::writes_per_read;
+  OperationMix mix{.read = 1, .custom = given.custom};
+  if (!given.custom.empty()) {
+    mix.read = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
+        given.built_in_total() / parts, 1, OperationMix::max_weight / parts));
+  }
+  (writes_once ? mix.write : mix.append) = mix.read * WriteOnceOdds::writes_per_read;
+  return mix;
+}
+
 // An overwrite hides the loss of an earlier write. So these clients write each key once, or append
 // to lists, and in the end read everything from every server. Those final reads lengthen the run by
 // `read_time_per_server` for each server.
@@ -175,9 +187,7 @@ void write_keys_once(Scenario& scenario, const Profile& profile, const Baseline&
                          !scenario.check.linearizable->as_promised;
   if (workload.operations.append == 0) {
     workload.write_once = !has_lists || WriteOnceOdds::ignores_lists.happens(random.next());
-    workload.operations = {.read = 1};
-    (workload.write_once ? workload.operations.write : workload.operations.append) =
-        WriteOnceOdds::writes_per_read;
+    workload.operations = mix_for_fresh_keys(workload.operations, workload.write_once);
     if (!workload.write_once) scenario.check.linearizable->model = ModelOption::list;
   }
   workload.read_back = false;
