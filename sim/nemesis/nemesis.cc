@@ -483,8 +483,9 @@ std::string Profile::problem() const {
                             dense_share.denominator} < episode_share);
   if (!fits) return "dense_share and episode_share must not add up to more than 1";
   if (episode_share.is_zero() || allows_episodes(*this)) return {};
-  return "episode_share needs a family that one of the episodes uses: partition for failover and "
-         "leader_changes, pause for late_wakeup, crash for recovery, or torn for rare_write";
+  return "episode_share needs a family that one of the episodes uses: partition for failover, "
+         "leader_changes and rotating_quorum, pause for late_wakeup, crash for recovery, or torn "
+         "for rare_write";
 }
 
 std::vector<Family> extra_family(const Profile& profile, Stream& random) {

@@ -90,7 +90,9 @@ constexpr bool is_outside_model(Family family) { return family >= Family::amnesi
 //   recovery        a second fault while a node restarts, catches up, takes over or reconfigures
 //   leader_changes  cuts and pauses depose one leader after another, with writes under way
 //   rare_write      nodes crash at a rare kind of write, such as a rename or a snapshot
-BALLAST_ENUM(EpisodeKind, failover, late_wakeup, recovery, leader_changes, rare_write);
+//   rotating_quorum  a minority is always away, and which one changes at a record or a message
+BALLAST_ENUM(EpisodeKind, failover, late_wakeup, recovery, leader_changes, rare_write,
+             rotating_quorum);
 
 // A range of times, in multiples of the algorithm's inactivity timeout.
 struct TimeoutMultiples {
@@ -113,9 +115,9 @@ struct Profile {
   // These two are shares of a sweep's events. The other runs draw their faults from `families`.
   Ratio dense_share{0, 1};  // These runs force elections in quick rounds.
   Ratio episode_share{0, 1};
-  std::vector<EpisodeKind> episodes{EpisodeKind::failover, EpisodeKind::late_wakeup,
-                                    EpisodeKind::recovery, EpisodeKind::leader_changes,
-                                    EpisodeKind::rare_write};
+  std::vector<EpisodeKind> episodes{EpisodeKind::failover,   EpisodeKind::late_wakeup,
+                                    EpisodeKind::recovery,   EpisodeKind::leader_changes,
+                                    EpisodeKind::rare_write, EpisodeKind::rotating_quorum};
   Ratio restart_share{0, 1};  // This is a share of the runs, and only for nodes with files.
   // Each of the next five is the share of runs with that style of faults or clients.
   Ratio few_families_share{1, 4};
@@ -173,7 +175,8 @@ struct Profile {
             "The kinds of episodes: the leader's outage with a second fault (failover); a paused "
             "node that then gets old messages at their original pace (late_wakeup); a fault "
             "during a restart, a catch-up, a takeover or a change of members (recovery); several "
-            "leaders in a row (leader_changes); a crash at a rare kind of write (rare_write)."),
+            "leaders in a row (leader_changes); a crash at a rare kind of write (rare_write); a "
+            "bare quorum whose members keep changing (rotating_quorum)."),
       field("dense_share", &Profile::dense_share,
             "The share of the events that goes to small and dense runs, in place of `families`: "
             "few nodes, busy clients, and rounds of a few message delays with forced elections, "

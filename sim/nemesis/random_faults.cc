@@ -111,6 +111,8 @@ NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& fir
       std::max({round_trip(scenario) / 2, baseline.median_latency / 2, DenseRunOdds::min_trip});
   context.duration = scenario.length();
   context.rare_writes = rare_writes_of(first, baseline);
+  context.record_kinds = baseline.record_kinds;
+  context.message_kinds = baseline.message_kinds;
   context.is_diskless =
       first.algorithm->forgets || std::ranges::any_of(scenario.groups, [&](const NodeGroup& each) {
         return each.algorithm->forgets && is_called(scenario, each);
@@ -355,13 +357,16 @@ std::vector<Fault> episode_faults(Scenario& scenario, const Profile& profile,
   return std::move(drawn.faults);
 }
 
-// Whether all episodes of this run hunt stale reads, which need keys that are read all the time.
-bool hunts_stale_reads(const Scenario& scenario, const Profile& profile, const Baseline& baseline) {
-  const NemesisContext context = nemesis_context_of(scenario, scenario.groups.front(), baseline);
-  return std::ranges::all_of(
-      enabled_episodes(profile, context, scenario.seed), [](EpisodeKind kind) {
-        return kind == EpisodeKind::failover || kind == EpisodeKind::late_wakeup;
-      });
+// Returns the probability that a run with these kinds of episodes writes each key once. Stale reads
+// need keys that are read all the time, and a rotating quorum aims at lost writes.
+Ratio write_once_odds(const Profile& profile, const std::vector<EpisodeKind>& kinds) {
+  const auto hunts_stale_reads = [](EpisodeKind kind) {
+    return kind == EpisodeKind::failover || kind == EpisodeKind::late_wakeup;
+  };
+  if (profile.write_once_share.is_zero() || std::ranges::all_of(kinds, hunts_stale_reads))
+    return {0, 1};
+  return kinds == std::vector{EpisodeKind::rotating_quorum} ? Ratio{1, 1}
+                                                            : profile.write_once_share;
 }
 
 // A wide run has episodes or families. It keeps the scenario's nodes and the pace of its
@@ -397,10 +402,17 @@ void draw_wide_run(Scenario& scenario, const Profile& profile, const Baseline& b
   // The final reads of a server get a timeout for each so many requests that the run expects.
   const std::uint64_t timeouts_to_read =
       1 + kept_share.of(baseline.requests) / WriteOnceOdds::requests_per_timeout;
-  if (baseline.supports_fresh_keys && pins_allow_fresh_keys(scenario) &&
-      !(is_episodic && hunts_stale_reads(scenario, profile, baseline)) &&
+  const Ratio writes_once =
+      !is_episodic
+          ? profile.write_once_share
+          : write_once_odds(
+                profile,
+                enabled_episodes(profile,
+                                 nemesis_context_of(scenario, scenario.groups.front(), baseline),
+                                 seed));
+  if (baseline.supports_fresh_keys && pins_allow_fresh_keys(scenario) && !writes_once.is_zero() &&
       timeouts_to_read <= (is_episodic ? WriteOnceOdds::max_timeouts_after_episodes : 1) &&
-      profile.write_once_share.happens(run_kind_random.next())) {
+      writes_once.happens(run_kind_random.next())) {
     write_keys_once(scenario, profile, baseline,
                     inactivity_timeout_of(scenario) * static_cast<std::int64_t>(timeouts_to_read),
                     run_kind_random);

@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "sim/nemesis/random_faults.h"
@@ -118,4 +119,33 @@ TEST_CASE("the times of episodes scale with the timeout and the round trip") {
     CHECK(mean_fault_count(1) > 10);  // Fifteen timeouts have room for several episodes.
     CHECK(mean_fault_count(100) == doctest::Approx(mean_fault_count(1)).epsilon(0.1));
   }
+}
+
+TEST_CASE("a rotating quorum has another node away in each turn, and draws its kinds evenly") {
+  NemesisContext context = three_nodes();
+  context.duration = 1_ms;  // This leaves room for one episode.
+  context.record_kinds = {"Entry", "Vote"};
+  context.message_kinds = {"Append"};
+  const Profile profile = with_only(EpisodeKind::rotating_quorum);
+  std::map<std::string, int> ends_by_kind;
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+    const Fault* last_turn = nullptr;
+    const std::vector<Fault> faults = draw_episodes(profile, context, Time{}, seed).faults;
+    for (const Fault& fault : faults) {
+      if (!fault.action.is<Split>()) continue;
+      if (fault.until) ++ends_by_kind[fault.until->of];
+      if (last_turn != nullptr) {
+        REQUIRE(fault.after);
+        CHECK(fault.after->fault == last_turn->id);
+        CHECK(fault.after->point == FaultBoundary::end);
+        CHECK(fault.action.get<Split>().with != last_turn->action.get<Split>().with);
+      }
+      last_turn = &fault;
+    }
+  }
+  REQUIRE(ends_by_kind.size() == 3);
+  for (const auto& each : ends_by_kind)
+    CHECK(each.second == doctest::Approx(ends_by_kind["Append"]).epsilon(0.25));
+  context.members = context.servers = 2;
+  CHECK_FALSE(has_episodes(profile, context));
 }

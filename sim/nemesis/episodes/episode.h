@@ -41,10 +41,15 @@ class Episode : protected FaultDraws {
   Fault& add_dependent_fault(std::size_t first, Duration delay, FaultAction action,
                              Duration lasts = {});
 
+  // Gives the fault with this index an id, by which another can follow it, and returns that.
+  const std::string& id_of(std::size_t fault);
+
   // Makes the clients busier, so that some request meets a short window.
   void add_load_burst(Time at, Duration lasts);
 
   NodeId any_member() { return {1 + static_cast<std::uint32_t>(random_.below(context_.members))}; }
+  // Returns any member but this one, which may be empty.
+  NodeId other_member(NodeId previous);
   // Without clients no leader can be inferred, so this selects any member unless one is stated.
   Selector leader_or_member();
   // Cuts the node off from the other servers. In a large group it may keep a minority with it.
@@ -74,5 +79,6 @@ EpisodeSchedule draw_late_wakeup(const EpisodeSlot& slot);
 EpisodeSchedule draw_recovery(const EpisodeSlot& slot);
 EpisodeSchedule draw_leader_changes(const EpisodeSlot& slot);
 EpisodeSchedule draw_rare_write(const EpisodeSlot& slot);
+EpisodeSchedule draw_rotating_quorum(const EpisodeSlot& slot);
 
 }  // namespace ballast

@@ -22,12 +22,15 @@ struct EpisodeRow {
   std::size_t weight;  // This says how often the kind is chosen, relative to the others.
   Family needed_family;
   bool (*suits)(const NemesisContext&);
+  // Such an episode is as long as a usual run. In a mixture, it would leave no time to the others.
+  bool fills_run = false;
 };
 
 bool has_peers(const NemesisContext& context) {
   return (context.targets_all_groups ? context.servers : context.members) > 1;
 }
 bool has_rare_writes(const NemesisContext& context) { return !context.rare_writes.empty(); }
+bool has_minority(const NemesisContext& context) { return context.members > 2; }
 bool always(const NemesisContext&) { return true; }
 
 constexpr EpisodeRow episode_table[] = {
@@ -35,7 +38,8 @@ constexpr EpisodeRow episode_table[] = {
     {EpisodeKind::late_wakeup, draw_late_wakeup, 2, Family::pause, has_peers},
     {EpisodeKind::recovery, draw_recovery, 2, Family::crash, always},
     {EpisodeKind::leader_changes, draw_leader_changes, 3, Family::partition, has_peers},
-    {EpisodeKind::rare_write, draw_rare_write, 1, Family::torn, has_rare_writes}};
+    {EpisodeKind::rare_write, draw_rare_write, 1, Family::torn, has_rare_writes},
+    {EpisodeKind::rotating_quorum, draw_rotating_quorum, 2, Family::partition, has_minority, true}};
 
 bool is_allowed(const EpisodeRow& row, const Profile& profile) {
   return std::ranges::count(profile.episodes, row.kind) > 0 && profile.has(row.needed_family);
@@ -89,7 +93,11 @@ class EpisodePacker : FaultDraws {
         seed_(seed),
         rows_(weighted_rows(profile, context)) {
     SIM_ASSERT(!rows_.empty(), "a run of episodes has a kind of episode");
-    if (chance(PackingOdds::single_kind)) rows_.assign(1, &any_row());
+    if (chance(PackingOdds::single_kind) || std::ranges::all_of(rows_, &EpisodeRow::fills_run)) {
+      rows_.assign(1, &any_row());
+    } else {
+      std::erase_if(rows_, [](const EpisodeRow* row) { return row->fills_run; });
+    }
   }
 
   std::vector<EpisodeKind> kinds() const {

@@ -60,12 +60,6 @@ class LeaderChangesEpisode : Episode {
   }
 
  private:
-  NodeId other_member(NodeId previous) {
-    if (!previous || context_.members == 1) return any_member();
-    const auto step = static_cast<std::uint32_t>(random_.below(context_.members - 1));
-    return {1 + (previous.value + step) % context_.members};
-  }
-
   void add_round(const Selector& victim, Time at, Duration length) {
     if (chance(DeposalOdds::partial_replication)) {
       const Duration lasts = draw(DeposalOdds::partial_replication_time);
