@@ -103,6 +103,7 @@ struct ClientSpec {
   Named<OperationSpec> operations;
   Regex failed;
   bool base64 = false;
+  std::uint64_t max_value_size = 0;
   std::vector<std::string> headers;
   std::vector<std::string> on_connect;
   std::optional<Duration> max_age;
@@ -110,32 +111,36 @@ struct ClientSpec {
   std::optional<SentinelSpec> sentinel;
   std::string program;
   static constexpr std::string_view name = "client";
-  static constexpr auto fields =
-      Fields{field("like", &ClientSpec::like,
-                   "A preset, which the other keys change. http sends jobs to a proxy."),
-             field("protocol", &ClientSpec::protocol, "HTTP/1.1, or the protocol of Redis."),
-             field("port", &ClientSpec::port, "The server's port.").at_least(1),
-             field("operations", &ClientSpec::operations,
-                   "The operations that the server serves, by name. A name that is not built in, "
-                   "such as \"transfer\", is a custom operation."),
-             field("failed", &ClientSpec::failed,
-                   "Matches the answers, of any status, after which an update has certainly not "
-                   "happened. After any other error, its outcome is unknown."),
-             field("base64", &ClientSpec::base64,
-                   "Whether keys and values travel in base64. {raw_expected} is never encoded."),
-             field("headers", &ClientSpec::headers, "Further lines of each HTTP request."),
-             field("on_connect", &ClientSpec::on_connect,
-                   "Commands of RESP for each new connection, such as AUTH."),
-             field("max_age", &ClientSpec::max_age,
-                   "The age up to which a connection takes a further request; 0s for a connection "
-                   "of its own each time."),
-             field("source", &ClientSpec::source,
-                   "The address from which a request seems to come, such as \"10.9.0.{key}\"."),
-             field("sentinel", &ClientSpec::sentinel,
-                   "Asks a Sentinel for the master before each new connection."),
-             field("program", &ClientSpec::program,
-                   "In place of all other keys: the command of your own client. Each client's node "
-                   "runs it, with threads and sockets.")};
+  static constexpr auto fields = Fields{
+      field("like", &ClientSpec::like,
+            "A preset, which the other keys change. http sends jobs to a proxy."),
+      field("protocol", &ClientSpec::protocol, "HTTP/1.1, or the protocol of Redis."),
+      field("port", &ClientSpec::port, "The server's port.").at_least(1),
+      field("operations", &ClientSpec::operations,
+            "The operations that the server serves, by name. A name that is not built in, "
+            "such as \"transfer\", is a custom operation."),
+      field("failed", &ClientSpec::failed,
+            "Matches the answers, of any status, after which an update has certainly not "
+            "happened. After any other error, its outcome is unknown."),
+      field("base64", &ClientSpec::base64,
+            "Whether keys and values travel in base64. {raw_expected} is never encoded."),
+      field("max_value_size", &ClientSpec::max_value_size,
+            "Gives the values very different sizes, up to this many bytes, by leading zeros. "
+            "A value has the same size in {value} and {expected}.")
+          .at_most(1 << 24),
+      field("headers", &ClientSpec::headers, "Further lines of each HTTP request."),
+      field("on_connect", &ClientSpec::on_connect,
+            "Commands of RESP for each new connection, such as AUTH."),
+      field("max_age", &ClientSpec::max_age,
+            "The age up to which a connection takes a further request; 0s for a connection "
+            "of its own each time."),
+      field("source", &ClientSpec::source,
+            "The address from which a request seems to come, such as \"10.9.0.{key}\"."),
+      field("sentinel", &ClientSpec::sentinel,
+            "Asks a Sentinel for the master before each new connection."),
+      field("program", &ClientSpec::program,
+            "In place of all other keys: the command of your own client. Each client's node "
+            "runs it, with threads and sockets.")};
 };
 // The name of a preset stands for {"like": NAME}.
 bool read(const Value& v, ClientSpec& out, Reader& r, const Limits& = {});

@@ -108,6 +108,16 @@ class WireClient final : public DivertedClient {
     return *spec_.operations.find(name_of(command.operation));
   }
 
+  // The size depends only on the value, so that a cas can repeat the text that was written. The
+  // value 0 stands for a missing key, and has no padding.
+  std::string padded(std::int64_t value) const {
+    const std::string digits = std::to_string(value);
+    if (value <= 0 || spec_.max_value_size <= digits.size()) return digits;
+    Stream random(static_cast<std::uint64_t>(value), Purpose::work, 0);
+    const std::uint64_t size = log_uniform(random, digits.size(), spec_.max_value_size);
+    return std::string(size - digits.size(), '0') + digits;
+  }
+
   std::string filled(std::string_view text, const Command& command) const {
     const auto coded = [&](const std::string& plain) {
       return spec_.base64 ? to_base64(plain) : plain;
@@ -117,8 +127,8 @@ class WireClient final : public DivertedClient {
     };
     return filled_in(text, {{"key", key_text(command.key)},
                             {"other_key", key_text(static_cast<std::uint64_t>(command.expected))},
-                            {"value", coded(std::to_string(command.value))},
-                            {"expected", coded(std::to_string(command.expected))},
+                            {"value", coded(padded(command.value))},
+                            {"expected", coded(padded(command.expected))},
                             {"raw_expected", std::to_string(command.expected)}});
   }
 

@@ -278,5 +278,15 @@ for event in map(json.loads, sys.stdin):
         group = server("", count=3, client={"program": f"{PYTHON} client.py"})
         script = [{"at": "1s", "read": 0, "server": 3}, {"at": "1100ms", "read": 0},
                   {"at": "1200ms", "read": 0, "server": 1}]
-        self.play({"duration": "2s", "nodes": {"s": group}, "workload": {"script": script}}, 0)
-        self.assertEqual(re.findall(r"asks (\w+)", self.result("program.log")), ["3", "None", "1"])
+        self.play({"duration": "2s", "nodes": {"s": group}, "workload": {"script": script}}, 2)
+        asked = re.findall(r"asks (\w+)", (self.folder / "out/program.log").read_text())
+        self.assertEqual(asked, ["3", "None", "1"])
+
+
+class ValueSizes(ServerCase):
+    def test_values_get_very_different_sizes_and_are_read_back(self):
+        scenario = store(client=CLIENT | {"max_value_size": 512})
+        self.play(scenario | {"workload": {"arrivals": {"poisson": "50/s"}}}, 0)
+        sizes = [len(each) for each in re.findall(r"PUT /0=(\d+)", self.log(1))]
+        self.assertLessEqual(min(sizes), 8)
+        self.assertTrue(128 < max(sizes) <= 512, sizes)
