@@ -98,6 +98,15 @@ std::vector<std::string> rare_writes_of(const NodeGroup& group, const Baseline& 
   return kinds;
 }
 
+// Whether the clients test the first group, and all other groups are spared. Faults on the links of
+// those would only thin out the faults among the members.
+bool has_only_auditors(const Scenario& scenario) {
+  return scenario.client_count() > 0 && &scenario.workload_target() == &scenario.groups.front() &&
+         scenario.groups.size() > 1 &&
+         std::all_of(scenario.groups.begin() + 1, scenario.groups.end(),
+                     [](const NodeGroup& each) { return each.is_spared; });
+}
+
 NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& first,
                                   const Baseline& baseline) {
   NemesisContext context;
@@ -117,7 +126,7 @@ NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& fir
       first.algorithm->forgets || std::ranges::any_of(scenario.groups, [&](const NodeGroup& each) {
         return each.algorithm->forgets && is_called(scenario, each);
       });
-  context.targets_all_groups = has_connected_groups(scenario);
+  context.targets_all_groups = has_connected_groups(scenario) && !has_only_auditors(scenario);
   context.has_stated_leader = std::ranges::any_of(scenario.groups, &NodeGroup::states_leader);
   NodeId node;
   for (const NodeGroup& group : scenario.groups) {
