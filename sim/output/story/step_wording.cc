@@ -37,18 +37,22 @@ std::string with_all_options(const Fault& fault, const Scenario& scenario) {
                  fault.lasts ? "for " + rounded(*fault.lasts) : ""});
 }
 
-// Every file is named. Those that the server looked for afterwards come first, and last those that
-// it had removed itself, such as scratch files.
+// The files that the server looked for afterwards come first, and last those that it had removed
+// itself, such as scratch files. A server that never syncs can lose hundreds, so only the trace
+// names them all.
 std::string files_text(FileLoss loss) {
-  constexpr std::size_t max_changes_per_file = 4;
+  constexpr std::size_t max_changes_per_file = 4, max_files = 8;
   std::ranges::stable_sort(loss.files, {}, [](const FileLoss::File& file) {
     return std::pair(!file.was_looked_for, file.was_removed);
   });
   std::vector<std::string> parts;
-  for (const FileLoss::File& file : loss.files) {
+  const std::size_t named = std::min(loss.files.size(), max_files);
+  for (const FileLoss::File& file : std::span(loss.files).first(named)) {
     parts.push_back(first_few(file.changes, max_changes_per_file) +
                     (file.was_looked_for ? " (the server looked for it afterwards)" : ""));
   }
+  if (named < loss.files.size())
+    parts.push_back("changes of " + counted(loss.files.size() - named, "more file"));
   parts.push_back(loss.remark);
   return joined(parts, "; ");
 }

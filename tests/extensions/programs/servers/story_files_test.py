@@ -47,6 +47,7 @@ class StoryFiles(simulator.Case):
             self.fail("no seed has lost the ledger and another file")
         told = next(each for each in sentences_of(out) if each["claim"]["is"] == "crashed")
         files = FILES.findall(told["text"])
-        self.assertEqual(set(files), set(all_files))
+        unnamed = re.search(r"(\d+) more file", told["text"])
+        self.assertEqual(len(set(files)) + int(unnamed[1] if unnamed else 0), len(set(all_files)))
         kinds = [each.rstrip("123456789") for each in files]
         self.assertEqual((kinds[0], kinds), ("ledger", sorted(kinds)))
