@@ -29,9 +29,9 @@ struct ServerStarter {
 constexpr ServerStarter servers[] = {
     {"app", "apt install python3 redis-server"},
     {"consul", "micromamba install -c conda-forge consul"},
-    {"etcd", "apt install etcd-server"},
+    {"etcd", "apt install etcd-server python3"},
     {"haproxy", "apt install haproxy"},
-    {"nats", "apt install nats-server"},
+    {"nats", "apt install nats-server python3"},
     {"nginx", "apt install nginx"},
     {"postgres", "apt install postgresql python3-psycopg2"},
     {"redis-sentinel", "apt install redis-server"},

@@ -189,6 +189,7 @@ class Products(ServerCase):
     def test_a_sweep_finds_the_broken_first_start_of_etcd(self):
         scenario = self.starter("etcd", duration="4s")
         scenario["nodes"]["etcd"]["count"] = 1
+        scenario["known_failures"] = ["assertion: a watch misses an event"]
         self.sweep(scenario, 200, 1, "liveness", "restarting member", options="--fail-fast")
 
     def test_the_stale_read_of_etcd_needs_a_repeated_request(self):
@@ -204,6 +205,7 @@ class Products(ServerCase):
         scenario = self.starter("nats", duration="30s")
         self.play(scenario, 0)
         self.sweep(scenario, 6, 1, "linearizable", options="--fail-fast",
+                   known_failures=["assertion: a reader misses a record"],
                    faults=[{"at": "10s", "crash": "nats", "for": "1s"}])
 
     @pytest.mark.needs_tool("tcpdump", "--servers")

@@ -1,49 +1,44 @@
-"""A client of NATS JetStream. The value of a key is the last message of its subject. Any client
-library can take the place of ask()."""
+"""A client of NATS JetStream. The value of a key is the last message of its subject.
+
+    nats_client.py SERVER...
+"""
 import base64
-import json
-import os
-import random
-import socket
 import sys
-import threading
 
 import ballast_client
+import nats_api
 
 SERVERS = sys.argv[1:]
-NO_MESSAGE, NO_STREAM = 10037, 10059
-has_stream = threading.Event()
-
-
-def ask(subject, body):
-    inbox, text = f"inbox.{os.urandom(8).hex()}", json.dumps(body)
-    with socket.create_connection((random.choice(SERVERS), 4222), timeout=1) as server:
-        server.sendall(f'CONNECT {{"verbose":false}}\r\nSUB {inbox} 1\r\n'
-                       f"PUB {subject} {inbox} {len(text)}\r\n{text}\r\n".encode())
-        return next(json.loads(line) for line in server.makefile() if line.startswith("{"))
-
-
-def ask_stream(subject, body):
-    if not has_stream.is_set():
-        stream = {"name": "s", "subjects": ["k.*"], "num_replicas": len(SERVERS)}
-        if "config" in ask("$JS.API.STREAM.CREATE.s", stream):
-            has_stream.set()
-    reply = ask(subject, body)
-    code = reply.get("error", {}).get("err_code")
-    if code == NO_STREAM:
-        has_stream.clear()
-    if "error" in reply and code != NO_MESSAGE:
-        raise OSError(reply["error"])
-    return reply
+MAX_VALUE_SIZE = 4096
 
 
 def read(key):
-    reply = ask_stream("$JS.API.STREAM.MSG.GET.s", {"last_by_subj": f"k.{key}"})
-    return int(base64.b64decode(reply["message"]["data"])) if "message" in reply else 0
+    try:
+        answer = nats_api.ask(SERVERS, "$JS.API.STREAM.MSG.GET.keys", {"last_by_subj": f"k.{key}"})
+    except nats_api.Refused as error:
+        if error.errno == nats_api.NO_MESSAGE:
+            return 0
+        raise
+    data = base64.b64decode(answer["message"].get("data", ""))
+    return ballast_client.decode(data, MAX_VALUE_SIZE)
 
 
 def write(key, value):
-    ask_stream(f"k.{key}", value)
+    nats_api.ask(SERVERS, f"k.{key}", ballast_client.encode(value, MAX_VALUE_SIZE))
 
 
-ballast_client.serve("nats client", read, write, (OSError, StopIteration, ValueError))
+def purge(key, keep):
+    request = {"filter": f"k.{key}", "keep": keep}
+    return nats_api.ask(SERVERS, "$JS.API.STREAM.PURGE.keys", request).get("purged", 0)
+
+
+def delete(key):
+    return purge(key, keep=0) > 0
+
+
+def trim(key):
+    """Removes the key's older values."""
+    purge(key, keep=1)
+
+
+ballast_client.serve("nats client", read, write, (OSError,), delete=delete, trim=trim)

@@ -8,6 +8,8 @@ import psycopg2
 
 import ballast_client
 
+MAX_VALUE_SIZE = 65536
+MAINTENANCE = ["VACUUM registers", "CHECKPOINT", "SELECT pg_switch_wal()", "VACUUM FULL registers"]
 idle_connections = []
 
 
@@ -37,12 +39,23 @@ def execute(statement, *values):
 
 def read(key):
     row = execute("SELECT value FROM registers WHERE key = %s", key)
-    return row[0] if row else 0
+    return ballast_client.decode(row[0].encode(), MAX_VALUE_SIZE) if row else 0
 
 
 def write(key, value):
     execute("INSERT INTO registers VALUES (%s, %s)"
-            " ON CONFLICT (key) DO UPDATE SET value = excluded.value", key, value)
+            " ON CONFLICT (key) DO UPDATE SET value = excluded.value",
+            key, ballast_client.encode(value, MAX_VALUE_SIZE).decode())
 
 
-ballast_client.serve("postgres client", read, write, (psycopg2.Error,))
+def delete(key):
+    return execute("DELETE FROM registers WHERE key = %s RETURNING key", key) is not None
+
+
+def maintain(key):
+    """The rarer keys get the statements that write the most."""
+    execute(MAINTENANCE[min(key // 2, len(MAINTENANCE) - 1)])
+
+
+ballast_client.serve("postgres client", read, write, (psycopg2.Error,),
+                     delete=delete, maintain=maintain)

@@ -17,7 +17,7 @@ if [ ! -d $data ]; then
     # Ballast restores the whole disk at each start, and the templates would be two thirds of it.
     postgres --single -D $data.new -c fsync=off -c wal_recycle=off -c exit_on_error=on \
       postgres >/dev/null <<SQL
-CREATE TABLE registers (key bigint PRIMARY KEY, value bigint)
+CREATE TABLE registers (key bigint PRIMARY KEY, value text)
 UPDATE pg_database SET datistemplate = false
 DROP DATABASE template0
 DROP DATABASE template1

@@ -15,11 +15,13 @@ import threading
 from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException, NoNodeError
 
+import ballast
 import ballast_client
 
 BARRIER, *SERVERS = sys.argv[1:]
 if BARRIER not in ("write", "sync", "none"):
     sys.exit(f"the first argument is {BARRIER}; expected write, sync or none")
+MAX_VALUE_SIZE = 16384
 lock = threading.Lock()
 client = None
 
@@ -45,7 +47,7 @@ def read(key):
     elif BARRIER == "sync":
         zookeeper.sync(f"/k{key}")
     try:
-        value = int(zookeeper.get(f"/k{key}")[0])
+        value = ballast_client.decode(zookeeper.get(f"/k{key}")[0], MAX_VALUE_SIZE)
     except NoNodeError:
         value = 0
     if zookeeper.client_id != session:
@@ -54,10 +56,30 @@ def read(key):
 
 
 def write(key, value):
+    data = ballast_client.encode(value, MAX_VALUE_SIZE)
     try:
-        connection().set(f"/k{key}", b"%d" % value)
+        connection().set(f"/k{key}", data)
     except NoNodeError:
-        connection().create(f"/k{key}", b"%d" % value)
+        connection().create(f"/k{key}", data)
 
 
-ballast_client.serve("zookeeper client", read, write, (KazooException,))
+def delete(key):
+    try:
+        return connection().delete(f"/k{key}")
+    except NoNodeError:
+        return False
+
+
+def watch(key):
+    """A server sends the event of a watch before it answers the change. If the connection breaks in
+    between, kazoo calls the watcher itself. So the watcher is called once in any case."""
+    zookeeper, events = connection(), threading.Semaphore(0)
+    zookeeper.ensure_path(f"/watched{key}")
+    zookeeper.get(f"/watched{key}", watch=lambda event: events.release())
+    zookeeper.set(f"/watched{key}", b"")
+    if not events.acquire(timeout=1):
+        ballast.fail("a watch misses no change")
+
+
+ballast_client.serve("zookeeper client", read, write, (KazooException,),
+                     delete=delete, watch=watch)
