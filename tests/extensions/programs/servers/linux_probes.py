@@ -25,7 +25,7 @@ NUMBERS = {"shmget": 29, "shmat": 30, "shmctl": 31, "shmdt": 67, "prctl": 157, "
            "io_destroy": 207, "io_getevents": 208, "io_submit": 209, "io_cancel": 210,
            "inotify_add_watch": 254, "inotify_rm_watch": 255, "signalfd4": 289,
            "inotify_init1": 294, "recvmmsg": 299, "sendmmsg": 307, "capget": 125, "capset": 126,
-           "unassigned": 400}
+           "sendto": 44, "recvfrom": 45, "unassigned": 400}
 LOOPBACK = "127.0.0.1"
 
 
@@ -406,6 +406,22 @@ def probe_aio():
     print(submit(write, 999), submit(write, os.open("log", os.O_RDONLY)), submit(99, file))
     print(call("io_getevents", context, 1, 1, event, struct.pack("qq", 0, 1_000_000)))
     print(call("io_destroy", context), call("io_destroy", context), submit(write, file))
+
+
+def probe_kinds_of_descriptors():
+    """Makes the same calls on each kind of descriptor."""
+    room = ctypes.create_string_buffer(128)
+    kinds = {"signalfd": call("signalfd4", -1, bytes(8), 8, os.O_NONBLOCK),
+             "inotify": call("inotify_init1", os.O_NONBLOCK),
+             "own file": os.open("file", os.O_RDWR | os.O_CREAT),
+             "file of the machine": os.open("/bin/sh", os.O_RDONLY),
+             "folder": os.open(".", os.O_RDONLY),
+             "entropy": os.open("/dev/urandom", os.O_RDONLY)}
+    for name, descriptor in kinds.items():
+        print(name, call("recvfrom", descriptor, room, 128, 0, 0, 0),
+              call("sendto", descriptor, room, 8, 0, 0, 0), attempt(os.readv, descriptor, [room]),
+              attempt(os.fsync, descriptor), attempt(os.lseek, descriptor, 0, os.SEEK_SET),
+              stat.S_IFMT(os.fstat(descriptor).st_mode), events(descriptor))
 
 
 def probe_unknown_call():

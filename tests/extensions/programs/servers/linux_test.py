@@ -63,6 +63,9 @@ class Probes(ServerCase):
     def test_kernel_aio(self):
         self.compare("aio")
 
+    def test_each_kind_of_descriptor_takes_the_calls_that_it_takes_on_linux(self):
+        self.compare("kinds_of_descriptors")
+
     def test_an_unknown_call(self):
         self.compare("unknown_call")
 

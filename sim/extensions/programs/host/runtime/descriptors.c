@@ -221,7 +221,7 @@ static long read_queue(int descriptor, struct iovec room) {
 }
 
 // Runs the current call, which may be any that reads a stream, or waits until there is something.
-long do_recvmsg(int descriptor, struct msghdr* message, int flags) {
+static long read_stream(int descriptor, struct msghdr* message, int flags) {
   if (kind_of(descriptor) == simulated_socket) return read_socket(descriptor, message, flags);
   if (has_stand_in(descriptor))
     return message->msg_iovlen == 0 ? 0 : read_queue(descriptor, *message->msg_iov);
@@ -271,12 +271,22 @@ long do_pread64(int descriptor, char* bytes, size_t size) {
 
 long do_readv(int descriptor, const struct iovec* parts, int count) {
   struct msghdr message = message_of(parts, count);
-  if (kind_of(descriptor) <= simulated_socket) return do_recvmsg(descriptor, &message, 0);
+  if (kind_of(descriptor) <= simulated_socket) return read_stream(descriptor, &message, 0);
   return do_pread64(descriptor, count > 0 ? parts->iov_base : NULL, count > 0 ? parts->iov_len : 0);
 }
 
 long do_read(int descriptor, char* bytes, size_t size) {
   return do_readv(descriptor, &(struct iovec){bytes, size}, 1);
+}
+
+// A server's log also stands for the socket of syslog.
+static bool may_be_socket(int descriptor) {
+  const Kind kind = kind_of(descriptor);
+  return kind == stream || kind == simulated_socket || (kind == output && simulator.is_server);
+}
+
+long do_recvmsg(int descriptor, struct msghdr* message, int flags) {
+  return may_be_socket(descriptor) ? read_stream(descriptor, message, flags) : -ENOTSOCK;
 }
 
 long do_recvfrom(int descriptor, char* bytes, size_t size, int flags, void* peer,
@@ -310,7 +320,8 @@ static void check_passed_descriptors(int descriptor, const struct cmsghdr* right
 }
 
 long do_sendmsg(int descriptor, const struct msghdr* message, int flags) {
-  if (simulator.is_server && kind_of(descriptor) == output) return write_syslog(message);
+  if (!may_be_socket(descriptor)) return -ENOTSOCK;
+  if (kind_of(descriptor) == output) return write_syslog(message);
   // With an address, a pair of datagram sockets could reach a real one.
   if (message->msg_namelen != 0 && kind_of(descriptor) != simulated_socket) return -EISCONN;
   check_passed_descriptors(descriptor, CMSG_FIRSTHDR(message));
