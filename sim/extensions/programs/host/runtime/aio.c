@@ -45,7 +45,7 @@ long do_io_setup(unsigned capacity, long* context) {
 
 static void complete(AioRequest* request) {
   request->ticket = 0;
-  if (request->eventfd >= 0 && kind_of(request->eventfd) == stream)
+  if (request->eventfd >= 0 && kind_of(request->eventfd) == &stream)
     KERNEL(write, request->eventfd, &(uint64_t){1}, sizeof(uint64_t));
   has_changed = has_made_call = true;
 }
@@ -73,7 +73,7 @@ static long submit(long context, const struct iocb* order) {
   const int file = order->aio_fildes;
   if (request_count == max_requests) return -EAGAIN;
   if (KERNEL(fcntl, file, F_GETFD) < 0) return -EBADF;
-  if (kind_of(file) < shared_file) refuse("it uses kernel AIO on something that is no file", "");
+  if (!kind_of(file)->is_file) refuse("it uses kernel AIO on something that is no file", "");
   AioRequest request = {.context = context,
                         .eventfd = order->aio_flags & IOCB_FLAG_RESFD ? (int)order->aio_resfd : -1,
                         .event = {.data = order->aio_data, .obj = (uint64_t)order}};

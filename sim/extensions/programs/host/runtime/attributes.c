@@ -57,9 +57,10 @@ static void disguise(struct stat* status, long inode, bool is_machines) {
 
 long do_fstat(int descriptor, struct stat* status) {
   const long error = KERNEL(fstat, descriptor, status);
-  if (error == 0) disguise(status, inode_of(descriptor), kind_of(descriptor) == shared_file);
-  if (kind_of(descriptor) == simulated_socket) status->st_mode = S_IFSOCK | 0755;
-  return error;
+  if (error != 0) return error;
+  disguise(status, inode_of(descriptor), is_shared_file(descriptor));
+  if (kind_of(descriptor)->stat != NULL) kind_of(descriptor)->stat(descriptor, status);
+  return 0;
 }
 
 long stat_path(const Path* path, struct stat* status, int flags) {

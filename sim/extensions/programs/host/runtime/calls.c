@@ -68,7 +68,7 @@ static const Call calls[512] = {
     QUIET(setitimer), QUIET(timer_create), QUIET(timer_settime), QUIET(timer_delete),
     ANSWERS(timerfd_create, -ENOSYS),
 
-    // Signals within the guest (signals.c).
+    // Signals within the guest (signals.c, signalfd.c).
     QUIET(rt_sigaction), QUIET(rt_sigprocmask), QUIET(rt_sigreturn), QUIET(sigaltstack),
     SWITCHES(kill), SWITCHES(tkill), SWITCHES(tgkill), SWITCHES(pause), SWITCHES(rt_sigsuspend),
     SWITCHES(rt_sigtimedwait), QUIET(rt_sigpending), QUIET(signalfd), QUIET(signalfd4),
@@ -181,7 +181,7 @@ long perform_call(void) {
 }
 
 static bool may_switch(Treatment treatment, int descriptor) {
-  return treatment == switches || (treatment == reads && kind_of(descriptor) <= simulated_socket);
+  return treatment == switches || (treatment == reads && kind_of(descriptor)->read_may_wait);
 }
 
 // Processes race through files. Another must be able to run between a read and a write, or between
@@ -196,7 +196,7 @@ static bool uses_own_file(long number, const greg_t* registers) {
     case SYS_pwrite64:
     case SYS_pwritev:
     case SYS_ftruncate:
-      return kind_of((int)registers[REG_RDI]) == private_file;
+      return is_private_file((int)registers[REG_RDI]);
     case SYS_open:
       return (registers[REG_RSI] & (O_CREAT | O_TRUNC)) != 0;
     case SYS_openat:

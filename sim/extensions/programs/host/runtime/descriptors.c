@@ -1,6 +1,5 @@
-// Reads, writes and waits for descriptors. Pipes, eventfd and epoll remain the kernel's: the host
-// asks them without blocking, and asks again when the guest or the simulator has changed something.
-#include <sys/file.h>
+// The table of descriptors, and the calls that any descriptor takes. Each call leads to an
+// operation of the descriptor's Kind, so this file knows no kind but the default.
 #include <sys/ioctl.h>
 
 #include "sim/extensions/programs/host/runtime/handlers.h"
@@ -13,17 +12,9 @@ bool is_hosts(int descriptor) {
   return descriptor >= control_descriptor && descriptor <= segments_descriptor;
 }
 
-Kind kind_of(int descriptor) {
-  return is_valid(descriptor) ? descriptors[descriptor].kind : stream;
-}
-
-// Go then waits for input in its poller. A blocking read would keep a processor from the goroutines
-// until the monitor notices.
-void start_descriptors(void) {
-  adopt(1, output);
-  adopt(2, simulator.is_server ? output : log_stream);
-  KERNEL(dup2, 1, output_descriptor);
-  if (is_go) KERNEL(fcntl, 0, F_SETFL, O_NONBLOCK);
+const Kind* kind_of(int descriptor) {
+  const Kind* const kind = is_valid(descriptor) ? descriptors[descriptor].kind : NULL;
+  return kind != NULL ? kind : &stream;
 }
 
 static int* new_holder_count(void) {
@@ -42,18 +33,10 @@ void hold(int descriptor) {
 static void release(int descriptor) {
   int* const holders = descriptors[descriptor].holders;
   descriptors[descriptor].holders = NULL;
-  if (holders == NULL || --*holders > 0) return;
-  if (kind_of(descriptor) == simulated_socket) {
-    ask_socket(descriptor, socket_close, 0, 0);
-  } else if (kind_of(descriptor) == change_queue) {
-    close_inotify(descriptor);
-  } else {
-    const bool is_read_only = (KERNEL(fcntl, descriptor, F_GETFL) & O_ACCMODE) == O_RDONLY;
-    notify_of_file(descriptor, is_read_only ? IN_CLOSE_NOWRITE : IN_CLOSE_WRITE);
-  }
+  if (holders != NULL && --*holders == 0) kind_of(descriptor)->release(descriptor);
 }
 
-long adopt(long descriptor, Kind kind) {
+long adopt(long descriptor, const Kind* kind) {
   if (descriptor < 0) return descriptor;
   if (descriptor >= max_descriptors) {
     KERNEL(close, descriptor);
@@ -63,8 +46,7 @@ long adopt(long descriptor, Kind kind) {
   if (descriptor >= descriptor_count) descriptor_count = (int)descriptor + 1;
   stop_watching((int)descriptor);
   release((int)descriptor);
-  if (kind == simulated_socket || kind == change_queue || kind == private_file)
-    known->holders = new_holder_count();
+  if (kind->release != NULL) known->holders = new_holder_count();
   hold((int)descriptor);
   known->kind = kind;
   known->number = 0;
@@ -77,18 +59,16 @@ long adopt(long descriptor, Kind kind) {
 
 // --- Making and closing --------------------------------------------------------------------------
 
-long open_stand_in(Kind kind, int flags) {
+long open_stand_in(const Kind* kind, int flags) {
   if (flags & ~(O_NONBLOCK | O_CLOEXEC)) return -EINVAL;
   return adopt(KERNEL(eventfd2, 0, flags), kind);
 }
 
-bool has_stand_in(int descriptor) {
-  return kind_of(descriptor) > stream && kind_of(descriptor) <= simulated_socket;
-}
+bool has_stand_in(int descriptor) { return kind_of(descriptor)->readiness != NULL; }
 
 static long adopt_copy(int original, long copy) {
   if (copy < 0 || copy == original || !is_valid(original)) return copy;
-  copy = adopt(copy, stream);
+  copy = adopt(copy, &stream);
   if (copy >= 0) descriptors[copy] = descriptors[original];
   hold((int)copy);
   has_changed = true;
@@ -112,9 +92,8 @@ long do_dup2(int original, int copy) {
 
 long do_close(int descriptor) {
   if (is_hosts(descriptor)) return 0;
-  if (kind_of(descriptor) == output) flush_output();
-  has_changed |= kind_of(descriptor) == stream || kind_of(descriptor) == private_file;
-  if (is_valid(descriptor)) adopt(descriptor, stream);
+  if (kind_of(descriptor)->close != NULL) kind_of(descriptor)->close(descriptor);
+  if (is_valid(descriptor)) adopt(descriptor, &stream);
   return KERNEL(close, descriptor);
 }
 
@@ -148,18 +127,11 @@ long do_close_range(unsigned first, unsigned last, int flags) {
   return 0;
 }
 
-// Whether the pipes to the simulator are full depends on real time, so they must go on blocking.
-static bool leads_to_simulator(int descriptor) {
-  return kind_of(descriptor) == output || kind_of(descriptor) == command_output ||
-         kind_of(descriptor) == log_stream;
-}
+// --- Controlling ---------------------------------------------------------------------------------
 
-// Only the guest's own files are locked, because other nodes and runs share the machine's.
 long do_flock(int descriptor, int operation) {
-  if (kind_of(descriptor) != private_file) return 0;
-  const long result = KERNEL(flock, descriptor, operation | LOCK_NB);
-  has_changed |= result == 0;
-  return result == -EAGAIN && (operation & LOCK_NB) == 0 ? poll_for(never, 0) : result;
+  const Kind* const kind = kind_of(descriptor);
+  return kind->lock != NULL ? kind->lock(descriptor, operation) : 0;
 }
 
 long do_fcntl(int descriptor, int command, long argument) {
@@ -174,30 +146,41 @@ long do_fcntl(int descriptor, int command, long argument) {
   // The kernel would signal a real process. nginx asks for SIGIO, and does not need it.
   if (command == F_SETOWN || command == F_SETOWN_EX) return 0;
   if (command == F_SETLEASE || command == F_NOTIFY) return lacks("leases and F_NOTIFY", EINVAL);
-  if (command == F_SETFL && leads_to_simulator(descriptor)) return 0;
-  // As in open(), the real file system must not decide whether direct I/O works.
-  if (command == F_SETFL && kind_of(descriptor) == private_file) argument &= ~O_DIRECT;
+  const Kind* const kind = kind_of(descriptor);
+  if (command == F_SETFL && kind->set_flags != NULL) return kind->set_flags(descriptor, argument);
   const long result = KERNEL(fcntl, descriptor, command, argument);
   return command == F_DUPFD || command == F_DUPFD_CLOEXEC ? adopt_copy(descriptor, result) : result;
 }
 
-long do_ioctl(int descriptor, unsigned request, long argument) {
-  if (request == FIONBIO && leads_to_simulator(descriptor)) return 0;
+long usual_ioctl(int descriptor, unsigned request, long argument) {
   if (request == FIOASYNC) return 0;
-  if (request == FIONREAD && kind_of(descriptor) == simulated_socket) {
-    *(int*)argument = (int)ask_socket(descriptor, socket_unread, 0, 0);
-    return 0;
-  }
-  if (request == FIONREAD && kind_of(descriptor) == change_queue) {
-    *(int*)argument = size_of_changes(descriptor);
-    return 0;
-  }
-  if (request >= SIOCGIFNAME && request <= SIOCGIFTXQLEN && kind_of(descriptor) == simulated_socket)
-    return ask_about_interface(descriptor, request, (void*)argument);
   const bool is_known =
       request == FIONBIO || request == FIONREAD || request == FIOCLEX || request == FIONCLEX;
   return is_known ? KERNEL(ioctl, descriptor, request, argument) : -ENOTTY;
 }
+
+long do_ioctl(int descriptor, unsigned request, long argument) {
+  const Kind* const kind = kind_of(descriptor);
+  return (kind->ioctl != NULL ? kind->ioctl : usual_ioctl)(descriptor, request, argument);
+}
+
+long do_setsockopt(int descriptor, int level, int name, const int* value, socklen_t size) {
+  const Kind* const kind = kind_of(descriptor);
+  if (kind->set_option == NULL) return pass_to_kernel();
+  return kind->set_option(descriptor, level, name, value, size);
+}
+
+long do_lseek(int descriptor, long offset, int whence) {
+  const Kind* const kind = kind_of(descriptor);
+  return kind->seek != NULL ? kind->seek(descriptor, offset, whence) : pass_to_kernel();
+}
+
+long long begin_sync(int descriptor) {
+  const Kind* const kind = kind_of(descriptor);
+  return kind->begin_sync != NULL ? kind->begin_sync(descriptor) : -EINVAL;
+}
+
+long long sync_nothing(int descriptor) { return 0; }
 
 long change_descriptor(void) {
   has_changed = has_made_call = true;
@@ -210,94 +193,65 @@ bool blocks(int descriptor, int flags) {
   return (flags & MSG_DONTWAIT) == 0 && (KERNEL(fcntl, descriptor, F_GETFL) & O_NONBLOCK) == 0;
 }
 
-static struct msghdr message_of(const struct iovec* parts, int count) {
-  return (struct msghdr){.msg_iov = (struct iovec*)parts, .msg_iovlen = count};
-}
-
-static long read_queue(int descriptor, struct iovec room) {
-  const long size = kind_of(descriptor) == signal_queue ? read_signals(descriptor, room)
-                                                        : read_changes(descriptor, room);
-  return size == -EAGAIN && blocks(descriptor, 0) ? poll_for(never, 0) : size;
-}
-
-// Runs the current call, which may be any that reads a stream, or waits until there is something.
-static long read_stream(int descriptor, struct msghdr* message, int flags) {
-  if (kind_of(descriptor) == simulated_socket) return read_socket(descriptor, message, flags);
-  if (has_stand_in(descriptor))
-    return message->msg_iovlen == 0 ? 0 : read_queue(descriptor, *message->msg_iov);
-  if (KERNEL(poll, (&(struct pollfd){descriptor, POLLIN, 0}), 1, 0) != 0) {
-    current->idle_polls = 0;
-    return change_descriptor();
-  }
+long await_input(int descriptor, int flags) {
   return blocks(descriptor, flags) ? poll_for(never, 0) : -EAGAIN;
 }
 
-// Runs the current call, which writes these parts. The only kernel thread must not block, so a call
-// that blocks writes what fits, and goes on whenever it is tried again.
-static long write_pipe(int descriptor, const struct iovec* parts, int count, int flags) {
-  if (!blocks(descriptor, flags)) return change_descriptor();
-  size_t total = 0;
-  struct iovec rest = {0};
-  for (int i = 0; i < count; total += parts[i++].iov_len) {
-    const size_t done = current->written - total;
-    if (done < parts[i].iov_len) {
-      rest = (struct iovec){(char*)parts[i].iov_base + done, parts[i].iov_len - done};
-    }
-  }
-  const long status = KERNEL(fcntl, descriptor, F_GETFL);
-  KERNEL(fcntl, descriptor, F_SETFL, status | O_NONBLOCK);
-  const long got = current->written == 0 ? pass_to_kernel() : KERNEL(writev, descriptor, &rest, 1);
-  KERNEL(fcntl, descriptor, F_SETFL, status);
-  if (got < 0) return got == -EAGAIN ? poll_for(never, 0) : got;
-  has_changed = has_made_call = true;
-  current->written += got;
-  return current->written == total ? (long)total : poll_for(never, 0);
-}
-
-static long write_stream(int descriptor, const struct msghdr* message, int flags) {
-  if (kind_of(descriptor) == simulated_socket) return write_socket(descriptor, message, flags);
-  if (has_stand_in(descriptor)) return -EINVAL;
-  const long result = write_pipe(descriptor, message->msg_iov, message->msg_iovlen, flags);
-  if (result == -EPIPE && (flags & MSG_NOSIGNAL) == 0) send_signal(current, SIGPIPE);
-  return result;
-}
-
-long do_pread64(int descriptor, char* bytes, size_t size) {
-  if (kind_of(descriptor) == entropy) return fill_random(bytes, size);
-  const long got = pass_to_kernel();
-  if (got > 0) notify_of_file(descriptor, IN_ACCESS);
-  return got;
-}
+long refuse_write(int descriptor, const struct iovec* parts, int count) { return -EINVAL; }
 
 long do_readv(int descriptor, const struct iovec* parts, int count) {
-  struct msghdr message = message_of(parts, count);
-  if (kind_of(descriptor) <= simulated_socket) return read_stream(descriptor, &message, 0);
-  return do_pread64(descriptor, count > 0 ? parts->iov_base : NULL, count > 0 ? parts->iov_len : 0);
+  const Kind* const kind = kind_of(descriptor);
+  return kind->read != NULL ? kind->read(descriptor, parts, count) : pass_to_kernel();
 }
 
 long do_read(int descriptor, char* bytes, size_t size) {
   return do_readv(descriptor, &(struct iovec){bytes, size}, 1);
 }
 
-// A server's log also stands for the socket of syslog.
-static bool may_be_socket(int descriptor) {
-  const Kind kind = kind_of(descriptor);
-  return kind == stream || kind == simulated_socket || (kind == output && simulator.is_server);
+long do_pread64(int descriptor, char* bytes, size_t size, long offset) {
+  const Kind* const kind = kind_of(descriptor);
+  if (kind->read_at == NULL) return pass_to_kernel();
+  return kind->read_at(descriptor, (struct iovec){bytes, size}, offset);
+}
+
+long do_writev(int descriptor, const struct iovec* parts, int count) {
+  const Kind* const kind = kind_of(descriptor);
+  return kind->write != NULL ? kind->write(descriptor, parts, count) : pass_to_kernel();
+}
+
+long do_write(int descriptor, char* bytes, size_t size) {
+  return do_writev(descriptor, &(struct iovec){bytes, size}, 1);
+}
+
+long do_pwritev(int descriptor, const struct iovec* parts, int count, long offset) {
+  const Kind* const kind = kind_of(descriptor);
+  if (kind->write_at == NULL) return pass_to_kernel();
+  return kind->write_at(descriptor, parts, count, offset);
+}
+
+long do_pwrite64(int descriptor, char* bytes, size_t size, long offset) {
+  return do_pwritev(descriptor, &(struct iovec){bytes, size}, 1, offset);
 }
 
 long do_recvmsg(int descriptor, struct msghdr* message, int flags) {
-  return may_be_socket(descriptor) ? read_stream(descriptor, message, flags) : -ENOTSOCK;
+  const Kind* const kind = kind_of(descriptor);
+  return kind->receive != NULL ? kind->receive(descriptor, message, flags) : -ENOTSOCK;
 }
 
+// If the kernel has served the call, it has stored the size of the address itself.
 long do_recvfrom(int descriptor, char* bytes, size_t size, int flags, void* peer,
                  socklen_t* peer_size) {
   struct msghdr message = message_of(&(struct iovec){bytes, size}, 1);
   message.msg_name = peer;
   if (peer != NULL) message.msg_namelen = *peer_size;
   const long result = do_recvmsg(descriptor, &message, flags);
-  if (kind_of(descriptor) == simulated_socket && peer != NULL && result >= 0)
-    *peer_size = message.msg_namelen;
+  if (has_stand_in(descriptor) && peer != NULL && result >= 0) *peer_size = message.msg_namelen;
   return result;
+}
+
+long do_sendmsg(int descriptor, const struct msghdr* message, int flags) {
+  const Kind* const kind = kind_of(descriptor);
+  return kind->send != NULL ? kind->send(descriptor, message, flags) : -ENOTSOCK;
 }
 
 long do_sendto(int descriptor, char* bytes, size_t size, int flags, void* peer,
@@ -306,41 +260,6 @@ long do_sendto(int descriptor, char* bytes, size_t size, int flags, void* peer,
   message.msg_name = peer;
   if (peer != NULL) message.msg_namelen = peer_size;
   return do_sendmsg(descriptor, &message, flags);
-}
-
-// Only the kernel can pass descriptors, and only those that it serves itself.
-static void check_passed_descriptors(int descriptor, const struct cmsghdr* rights) {
-  if (rights == NULL || rights->cmsg_level != SOL_SOCKET || rights->cmsg_type != SCM_RIGHTS) return;
-  if (kind_of(descriptor) == simulated_socket)
-    refuse("it passes a descriptor over a named unix socket", "");
-  for (size_t i = 0; CMSG_LEN(i * sizeof(int)) < rights->cmsg_len; ++i) {
-    if (has_stand_in(((const int*)CMSG_DATA(rights))[i]))
-      refuse("it passes a TCP socket or another simulated descriptor to another process", "");
-  }
-}
-
-long do_sendmsg(int descriptor, const struct msghdr* message, int flags) {
-  if (!may_be_socket(descriptor)) return -ENOTSOCK;
-  if (kind_of(descriptor) == output) return write_syslog(message);
-  // With an address, a pair of datagram sockets could reach a real one.
-  if (message->msg_namelen != 0 && kind_of(descriptor) != simulated_socket) return -EISCONN;
-  check_passed_descriptors(descriptor, CMSG_FIRSTHDR(message));
-  return write_stream(descriptor, message, flags);
-}
-
-long do_writev(int descriptor, const struct iovec* parts, int count) {
-  if (is_sdk_output(descriptor) || kind_of(descriptor) == output) note_written_text(parts, count);
-  if (is_sdk_output(descriptor)) return write_sdk_output(descriptor, parts, count);
-  const struct msghdr message = message_of(parts, count);
-  if (kind_of(descriptor) <= simulated_socket) return write_stream(descriptor, &message, 0);
-  if (kind_of(descriptor) != output) return do_pwritev(descriptor, parts, count, -1);
-  long written = 0;
-  for (int i = 0; i < count; ++i) written += write_output(parts[i].iov_base, parts[i].iov_len);
-  return written;
-}
-
-long do_write(int descriptor, char* bytes, size_t size) {
-  return do_writev(descriptor, &(struct iovec){bytes, size}, 1);
 }
 
 // --- Waiting -------------------------------------------------------------------------------------
@@ -356,9 +275,7 @@ static long unless_empty(long ready, Nanoseconds timeout) {
 }
 
 struct SocketReadiness readiness_of(int descriptor) {
-  if (kind_of(descriptor) == signal_queue) return readiness_of_signals(descriptor);
-  if (kind_of(descriptor) == change_queue) return readiness_of_changes(descriptor);
-  return shared.readiness[descriptors[descriptor].number];
+  return kind_of(descriptor)->readiness(descriptor);
 }
 
 // This corrects what the kernel says about stand-ins.

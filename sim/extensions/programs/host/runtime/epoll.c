@@ -13,13 +13,13 @@ static int watch_count;
 
 long do_epoll_create(void) {
   static int made;
-  const long epoll = adopt(pass_to_kernel(), stream);
+  const long epoll = adopt(pass_to_kernel(), &stream);
   if (epoll >= 0) descriptors[epoll].number = ++made;
   return epoll;
 }
 
 static int number_of(int epoll) {
-  return epoll >= 0 && epoll < descriptor_count && kind_of(epoll) == stream
+  return epoll >= 0 && epoll < descriptor_count && kind_of(epoll) == &stream
              ? descriptors[epoll].number
              : 0;
 }

@@ -182,7 +182,11 @@ __attribute__((used)) void start_host(long* stack) {
   if (error == -ENOEXEC) refuse("it is not built for Linux on x86-64, and has no #! line", "");
   if (error != 0) refuse("there is no executable file ", command.arguments[0]);
   const long entry = load_command();
-  start_descriptors();
+  start_outputs();
+  start_sdk();
+  // Go then waits for input in its poller. A blocking read would keep a processor from the
+  // goroutines until the monitor notices.
+  if (is_go) KERNEL(fcntl, 0, F_SETFL, O_NONBLOCK);
   trap_system_calls();
   __asm__ volatile("mov %0, %%rsp; xor %%edx, %%edx; jmp *%1"
                    :

@@ -1,5 +1,6 @@
 // Opens, changes and syncs files; paths.c says where they lie. The simulator hears of each
 // change in the private folder; see file_cache.h.
+#include <sys/file.h>
 #include <sys/mman.h>
 
 #include "sim/extensions/programs/host/runtime/handlers.h"
@@ -48,13 +49,86 @@ long refuse_change(const Path* path) {
   return -EACCES;
 }
 
+// --- The kinds of files --------------------------------------------------------------------------
+
+const Kind project_file = {.begin_sync = sync_nothing, .is_file = true};
+static const Kind shared_file = {.begin_sync = sync_nothing, .is_file = true};
+
+static long read_entropy_at(int descriptor, struct iovec room, long offset) {
+  return fill_random(room.iov_base, room.iov_len);
+}
+
+static long read_entropy(int descriptor, const struct iovec* parts, int count) {
+  return count > 0 ? fill_random(parts->iov_base, parts->iov_len) : 0;
+}
+
+static const Kind entropy = {.read = read_entropy, .read_at = read_entropy_at};
+
+static long note_access(int descriptor, long result) {
+  if (result > 0) notify_of_file(descriptor, IN_ACCESS);
+  return result;
+}
+
+static long read_own(int descriptor, const struct iovec* parts, int count) {
+  return note_access(descriptor, pass_to_kernel());
+}
+
+static long read_own_at(int descriptor, struct iovec room, long offset) {
+  return note_access(descriptor, pass_to_kernel());
+}
+
+static long write_own_at(int descriptor, const struct iovec* parts, int count, long offset) {
+  const long written = write_private_file(descriptor, parts, count, offset);
+  return written > 0 && descriptors[descriptor].syncs ? sync_file(descriptor, written) : written;
+}
+
+static long write_own(int descriptor, const struct iovec* parts, int count) {
+  return write_own_at(descriptor, parts, count, -1);
+}
+
+// As in open(), the real file system must not decide whether direct I/O works.
+static long set_flags_of_own(int descriptor, long flags) {
+  return KERNEL(fcntl, descriptor, F_SETFL, flags & ~O_DIRECT);
+}
+
+// Only the guest's own files are locked, because other nodes and runs share the machine's.
+static long lock_own(int descriptor, int operation) {
+  const long result = KERNEL(flock, descriptor, operation | LOCK_NB);
+  has_changed |= result == 0;
+  return result == -EAGAIN && (operation & LOCK_NB) == 0 ? poll_for(never, 0) : result;
+}
+
+// A thread may wait for a lock that ends with the descriptor.
+static void close_own(int descriptor) { has_changed = true; }
+
+static void release_own(int descriptor) {
+  const bool is_read_only = (KERNEL(fcntl, descriptor, F_GETFL) & O_ACCMODE) == O_RDONLY;
+  notify_of_file(descriptor, is_read_only ? IN_CLOSE_NOWRITE : IN_CLOSE_WRITE);
+}
+
+static const Kind private_file = {
+    .read = read_own,
+    .write = write_own,
+    .read_at = read_own_at,
+    .write_at = write_own_at,
+    .set_flags = set_flags_of_own,
+    .lock = lock_own,
+    .begin_sync = begin_sync_on_disk,
+    .close = close_own,
+    .release = release_own,
+    .is_file = true,
+};
+
+bool is_private_file(int descriptor) { return kind_of(descriptor) == &private_file; }
+bool is_shared_file(int descriptor) { return kind_of(descriptor) == &shared_file; }
+
 // --- Opening -------------------------------------------------------------------------------------
 
 static long open_device(const Path* path, int flags) {
   const char* const name = path->guest.chars;
   const bool is_random = compare(name, "/dev/random") == 0 || compare(name, "/dev/urandom") == 0;
   return adopt(KERNEL(open, is_random ? "/dev/zero" : name, flags & ~O_CREAT),
-               is_random ? entropy : shared_file);
+               is_random ? &entropy : &shared_file);
 }
 
 static bool copy_to_own(const Path* path) {
@@ -73,7 +147,7 @@ long inode_of(int descriptor) {
 }
 
 void note_change(int descriptor, struct ControlQuestion change) {
-  if (kind_of(descriptor) != private_file) return;
+  if (!is_private_file(descriptor)) return;
   change.number = inode_of(descriptor);
   ask_about(change, "", "");
   if (change.what != control_socket_file) notify_of_file(descriptor, IN_MODIFY);
@@ -98,7 +172,7 @@ static long open_own(const Path* path, int flags, int mode) {
   }
   const long file =
       adopt(on_real_disk(KERNEL(open, path->own.chars, flags & ~(O_SYNC | O_DIRECT), 0644)),
-            private_file);
+            &private_file);
   if (is_new && own_type(path) != 0) note_new(path, mode);
   if (file < 0) return file;
   if (!is_new && (flags & O_ACCMODE) != O_WRONLY) note_opening(path);
@@ -113,7 +187,7 @@ static long open_own(const Path* path, int flags, int mode) {
 static long open_log(const Path* path, int flags, int mode) {
   const long file = own_type(path) == 0 ? open_own(path, flags, mode) : -EEXIST;
   if (file >= 0) do_close((int)file);
-  return adopt(KERNEL(dup, output_descriptor), output);
+  return adopt(KERNEL(dup, output_descriptor), &server_log);
 }
 
 long do_openat(int directory_descriptor, const char* name, int flags, int mode) {
@@ -151,11 +225,8 @@ long do_openat(int directory_descriptor, const char* name, int flags, int mode) 
   struct stat status;
   if (file < 0 || KERNEL(fstat, file, &status) != 0) return file;
   if (S_ISREG(status.st_mode)) note_reading(path.shared.chars);
-  if (!S_ISDIR(status.st_mode)) return adopt(file, path.is_in_project ? project_file : shared_file);
-  if (adopt(file, directory) < 0) return -EMFILE;
-  descriptors[file].inode = own_inode(&path);
-  memcpy(descriptors[file].path, path.guest.chars, path.guest.size + 1);
-  return file;
+  if (S_ISDIR(status.st_mode)) return adopt_directory(file, &path);
+  return adopt(file, path.is_in_project ? &project_file : &shared_file);
 }
 
 long do_open(const char* name, int flags, int mode) {
@@ -164,7 +235,7 @@ long do_open(const char* name, int flags, int mode) {
 long do_creat(const char* name, int mode) {
   return do_open(name, O_WRONLY | O_CREAT | O_TRUNC, mode);
 }
-long do_memfd_create(void) { return adopt(pass_to_kernel(), project_file); }
+long do_memfd_create(void) { return adopt(pass_to_kernel(), &project_file); }
 
 // --- Looking -------------------------------------------------------------------------------------
 
@@ -305,14 +376,8 @@ static long long ask_for_sync(long long inode, const char* folder) {
   return simulator.ticket <= simulator.durable ? 0 : simulator.ticket;
 }
 
-long long begin_sync(int descriptor) {
-  const Kind kind = kind_of(descriptor);
-  if (kind == private_file || kind == directory)
-    return ask_for_sync(inode_of(descriptor), descriptors[descriptor].path);
-  return kind == shared_file || kind == project_file || kind == sdk_output ||
-                 kind == command_output || (kind == output && simulator.is_server)
-             ? 0
-             : -EINVAL;
+long long begin_sync_on_disk(int descriptor) {
+  return ask_for_sync(inode_of(descriptor), descriptors[descriptor].path);
 }
 
 long outcome_of_sync(long long ticket) {

@@ -90,11 +90,13 @@ long do_rt_sigaction(int signal, const Action* wanted, Action* old);
 long do_rt_sigprocmask(int how, const uint64_t* signals, uint64_t* old);
 long do_sigaltstack(const stack_t* wanted, stack_t* old);
 long do_rt_sigpending(uint64_t* signals);
-long do_signalfd4(int descriptor, const uint64_t* signals, size_t size, int flags);
-long do_signalfd(int descriptor, const uint64_t* signals, size_t size);
 long do_pause(void);
 long do_rt_sigsuspend(const uint64_t* mask);
 long do_rt_sigtimedwait(const uint64_t* wanted, siginfo_t* info, const struct timespec* timeout);
+
+// signalfd.c
+long do_signalfd4(int descriptor, const uint64_t* signals, size_t size, int flags);
+long do_signalfd(int descriptor, const uint64_t* signals, size_t size);
 
 // memory.c
 bool is_host_address(long address);
@@ -134,8 +136,10 @@ long do_close_range(unsigned first, unsigned last, int flags);
 long do_flock(int descriptor, int operation);
 long do_fcntl(int descriptor, int command, long argument);
 long do_ioctl(int descriptor, unsigned request, long argument);
+long do_setsockopt(int descriptor, int level, int name, const int* value, socklen_t size);
+long do_lseek(int descriptor, long offset, int whence);
 long change_descriptor(void);
-long do_pread64(int descriptor, char* bytes, size_t size);
+long do_pread64(int descriptor, char* bytes, size_t size, long offset);
 long do_read(int descriptor, char* bytes, size_t size);
 long do_readv(int descriptor, const struct iovec* parts, int count);
 long do_recvfrom(int descriptor, char* bytes, size_t size, int flags, void* peer,
@@ -169,7 +173,6 @@ long do_connect(int descriptor, const struct sockaddr* address, socklen_t size);
 long do_shutdown(int descriptor, int how);
 long do_getsockname(int descriptor, void* address, socklen_t* size);
 long do_getpeername(int descriptor, void* address, socklen_t* size);
-long do_setsockopt(int descriptor, int level, int name, const int* value, socklen_t size);
 long do_getsockopt(int descriptor, int level, int name, void* value, socklen_t* size);
 long do_sendmmsg(int descriptor, struct mmsghdr* messages, unsigned count, int flags);
 long do_recvmmsg(int descriptor, struct mmsghdr* messages, unsigned count, int flags);
@@ -243,4 +246,3 @@ long do_inotify_rm_watch(int descriptor, int id);
 
 // listing.c
 long do_getdents64(int descriptor, char* out, unsigned room);
-long do_lseek(int descriptor, long offset, int whence);

@@ -243,11 +243,13 @@ void send_signal(Thread* thread, int signal);
 void send_signal_for(SignalCause cause, Thread* thread, int signal);
 // Takes the id of a thread of this process, or 0 for the process. The signal 0 only checks the id.
 long signal_thread(int id, int signal, SignalCause cause);
+// These signals wait for the current thread or for its process.
+uint64_t pending_signals(void);
+// Removes the lowest of these signals from those that are pending. Returns 0 if there is none.
+int take_pending(uint64_t wanted, siginfo_t* info);
+extern unsigned short signals_sent;  // This counts the edges of a signalfd, and may wrap around.
 // A new process has no pending signals.
 void forget_pending_signals(void);
-// Both take a signalfd. Reading returns -EAGAIN if there is no signal.
-struct SocketReadiness readiness_of_signals(int descriptor);
-long read_signals(int descriptor, struct iovec room);
 // Lets the current thread enter the handler of a pending signal.
 void deliver_pending(ucontext_t* context);
 void on_fault(int signal, siginfo_t* info, ucontext_t* context);
@@ -299,32 +301,54 @@ void inherit_segments(void);
 // A process loses its attachments when it ends or calls exec.
 void detach_segments(void);
 
-// --- descriptors.c, paths.c and files.c ----------------------------------------------------------
+// --- descriptors.c -------------------------------------------------------------------------------
 
-typedef enum {
-  stream,  // a pipe, an eventfd, an epoll or a pair of sockets
-  // An eventfd stands in for each of the next kinds, and keeps its number and flags.
-  signal_queue,  // This is a signalfd.
-  change_queue,  // This is an inotify instance.
-  simulated_socket,
-  output,
-  sdk_output,      // This is one of the files of sdk.c.
-  command_output,  // This is the standard output of a template's command.
-  log_stream,
-  entropy,
-  shared_file,   // of the machine
-  project_file,  // beside the program; its times are hidden
-  private_file,
-  directory,
+// The table of operations of one kind of descriptor. The file of the kind defines it. An operation
+// returns what its system call would. If it is null, the kernel serves the call on the real
+// descriptor, unless the comment says otherwise.
+typedef struct {
+  // These serve read() and write() with their vector forms, and pread() and pwrite().
+  long (*read)(int descriptor, const struct iovec* parts, int count);
+  long (*write)(int descriptor, const struct iovec* parts, int count);
+  long (*read_at)(int descriptor, struct iovec room, long offset);
+  long (*write_at)(int descriptor, const struct iovec* parts, int count, long offset);
+  // These serve all forms of recv() and send(). Without them, the calls fail with ENOTSOCK.
+  long (*receive)(int descriptor, struct msghdr* message, int flags);
+  long (*send)(int descriptor, const struct msghdr* message, int flags);
+  long (*set_option)(int descriptor, int level, int name, const int* value, socklen_t size);
+  // This answers poll(), select() and epoll. A kind has it if it has a stand-in.
+  struct SocketReadiness (*readiness)(int descriptor);
+  long (*seek)(int descriptor, long offset, int whence);
+  // This serves F_SETFL.
+  long (*set_flags)(int descriptor, long flags);
+  // This leaves the requests that it does not know to usual_ioctl(), which is also the default.
+  long (*ioctl)(int descriptor, unsigned request, long argument);
+  // Without this, flock() succeeds and locks nothing.
+  long (*lock)(int descriptor, int operation);
+  // See begin_sync(). Without this, a sync fails with EINVAL.
+  long long (*begin_sync)(int descriptor);
+  // This corrects what fstat() has found.
+  void (*stat)(int descriptor, struct stat* status);
+  // The first runs for each close(), and the second when the last copy in all processes goes. Both
+  // run before the kernel closes the real descriptor.
+  void (*close)(int descriptor);
+  void (*release)(int descriptor);
+
+  bool read_may_wait;  // Threads may switch at a read. Other reads are quiet; see calls.c.
+  bool is_sequential;  // The kind has no offset, so opening /dev/fd/N may copy the descriptor.
+  bool is_file;        // The real descriptor is a file or a folder, and takes kernel AIO.
 } Kind;
 
 enum { max_descriptors = 8192, max_path = 512 };
+// Each process has its own descriptors, which a fork copies. What the copies must have in common
+// lies with the kernel, the simulator, or in shared memory, where `number` finds it.
 typedef struct {
-  Kind kind;
+  // The host has the same address in all processes, and outlasts an exec, so this stays valid. It
+  // is null for a stream; see kind_of().
+  const Kind* kind;
   bool syncs;  // O_SYNC
   int number;  // This identifies a socket, an epoll, an inotify instance or a stream of sdk.c.
-  // This counts the copies of the descriptor in all processes. It is null unless closing the last
-  // one has an effect that the kernel does not know of.
+  // This counts the copies of the descriptor in all processes, if its kind has `release`.
   int* holders;
   bool has_datagrams;
   uint64_t signals;         // A signalfd reads these.
@@ -336,10 +360,13 @@ typedef struct {
 extern Descriptor descriptors[max_descriptors];
 extern int descriptor_count;  // the slots that were ever used
 // Notes the kind of a descriptor that the kernel has returned, and returns the same result.
-long adopt(long descriptor, Kind kind);
-Kind kind_of(int descriptor);
-// Makes a descriptor of a kind that has a stand-in. The flags are O_NONBLOCK and O_CLOEXEC.
-long open_stand_in(Kind kind, int flags);
+long adopt(long descriptor, const Kind* kind);
+// A descriptor that the host has not adopted is a stream. So is an invalid one, which the kernel
+// then refuses.
+const Kind* kind_of(int descriptor);
+// Makes a descriptor for an object that the kernel does not have. An eventfd stands in for it, and
+// keeps its number and flags. The flags are O_NONBLOCK and O_CLOEXEC.
+long open_stand_in(const Kind* kind, int flags);
 bool has_stand_in(int descriptor);
 // Counts a further copy of a descriptor; see Descriptor::holders.
 void hold(int descriptor);
@@ -347,10 +374,60 @@ void hold(int descriptor);
 struct SocketReadiness readiness_of(int descriptor);
 // Whether the descriptor belongs to the host, and not to the guest; see control.h.
 bool is_hosts(int descriptor);
-void start_descriptors(void);
 bool blocks(int descriptor, int flags);
+// Ends a read that has found nothing: it waits, or fails with EAGAIN.
+long await_input(int descriptor, int flags);
 // Closes the descriptors that have FD_CLOEXEC.
 void close_on_exec(void);
+// Serves the requests of ioctl() that all kinds have.
+long usual_ioctl(int descriptor, unsigned request, long argument);
+// Returns 0 if the descriptor has nothing to sync, and otherwise a ticket or an error.
+long long begin_sync(int descriptor);
+// Several kinds have these operations.
+long refuse_write(int descriptor, const struct iovec* parts, int count);
+long long sync_nothing(int descriptor);
+
+static inline struct msghdr message_of(const struct iovec* parts, int count) {
+  return (struct msghdr){.msg_iov = (struct iovec*)parts, .msg_iovlen = count};
+}
+
+// --- streams.c and outputs.c ---------------------------------------------------------------------
+
+// A pipe, an eventfd, an epoll or a pair of sockets.
+extern const Kind stream;
+// Runs the current call, which may be any that reads a stream, or waits until there is something.
+long receive_from_stream(int descriptor, struct msghdr* message, int flags);
+// Whether a message carries descriptors with SCM_RIGHTS.
+bool passes_descriptors(const struct msghdr* message);
+
+// A server's standard output and error, its syslog, and its files below /var/log.
+extern const Kind server_log;
+void start_outputs(void);
+long write_syslog(const struct msghdr* message);
+// Whether a pipe to the simulator is full depends on real time, so it must go on blocking. These
+// are the operations `set_flags` and `ioctl` of such a pipe.
+long keep_flags(int descriptor, long flags);
+long ioctl_of_output(int descriptor, unsigned request, long argument);
+
+// --- paths.c, files.c and listing.c --------------------------------------------------------------
+
+// A path of the guest, and what stands for it.
+typedef struct {
+  Text guest;   // absolute, without . and ..
+  Text shared;  // among the machine's files; empty if that is hidden
+  Text own;     // in the node's private folder
+  bool is_in_project;
+} Path;
+
+// A file beside the program or in memory. Its times are hidden.
+extern const Kind project_file;
+// A private file lies on the node's disk. A shared file is one of the machine's.
+bool is_private_file(int descriptor);
+bool is_shared_file(int descriptor);
+// Takes a folder that the kernel has opened for a Path, and returns the descriptor or an error.
+long adopt_directory(long descriptor, const Path* path);
+// Returns the guest's path of an open folder, or null for any other descriptor.
+const char* path_of_directory(int descriptor);
 
 // A name in a folder, as getdents64 returns it.
 typedef struct {
@@ -361,13 +438,6 @@ typedef struct {
   char name[];
 } Entry;
 
-// A path of the guest, and what stands for it.
-typedef struct {
-  Text guest;   // absolute, without . and ..
-  Text shared;  // among the machine's files; empty if that is hidden
-  Text own;     // in the node's private folder
-  bool is_in_project;
-} Path;
 extern Text guest_program, guest_directory;
 void start_paths(const char* private_folder);
 // Sets guest_program, which /proc/self/exe leads to.
@@ -405,8 +475,9 @@ long note_if_missing(const Path* path, long result);
 void note_reading(const char* real_path);
 // Tells the simulator of a change, if the file is private.
 void note_change(int descriptor, struct ControlQuestion change);
-// Starts a sync, and returns its ticket or an error. The ticket 0 needs no waiting.
-long long begin_sync(int descriptor);
+// Starts the sync of a private file or of a folder, and returns its ticket. The ticket 0 needs no
+// waiting.
+long long begin_sync_on_disk(int descriptor);
 // Returns 0 if the sync with this ticket is on the disk, -EIO if the simulator's last answer says
 // that it has failed, and otherwise still_waiting.
 long outcome_of_sync(long long ticket);
@@ -429,11 +500,6 @@ long stat_path(const Path* path, struct stat* status, int flags);
 // --- inotify.c -----------------------------------------------------------------------------------
 
 void start_inotify(void);
-// These take an inotify instance. Reading returns -EAGAIN if there is no event.
-struct SocketReadiness readiness_of_changes(int descriptor);
-int size_of_changes(int descriptor);
-long read_changes(int descriptor, struct iovec room);
-void close_inotify(int descriptor);
 // Both tell the watches of a private file and of its folder of an event such as IN_MODIFY.
 void notify_of_file(int descriptor, uint32_t event);
 void notify_of_path(const Path* path, uint32_t event);
@@ -444,15 +510,8 @@ struct stat status_for_watches(const Path* path);
 void notify_of_removal(const Path* path, const struct stat* removed);
 void notify_of_rename(const Path* from, const Path* to, const struct stat* replaced);
 
-// --- sockets.c and epoll.c -----------------------------------------------------------------------
+// --- epoll.c -------------------------------------------------------------------------------------
 
-long ask_socket(int descriptor, long what, long size, long at);
-// These two are recvmsg() and sendmsg() for a simulated socket.
-long read_socket(int descriptor, struct msghdr* message, int flags);
-long write_socket(int descriptor, const struct msghdr* message, int flags);
-long write_syslog(const struct msghdr* message);
-// Serves an ioctl of netdevice(7), with a struct ifconf or a struct ifreq.
-long ask_about_interface(int descriptor, unsigned request, void* argument);
 // Like epoll_wait() without waiting.
 long ready_events(int epoll, void* events, int most);
 // Takes a descriptor of any kind that is being closed.
@@ -492,14 +551,12 @@ bool find_python_module(Path* path);
 // --- sdk.c ---------------------------------------------------------------------------------------
 
 static const char sdk_library[] = "/usr/lib/libvoidstar.so";
+void start_sdk(void);
 // Sets `shared` and returns true for that library, BALLAST_SDK_DIRECTORY and its two files.
 bool find_sdk_path(Path* path);
 // Returns -ENOENT unless the path is that of one of the two files in that folder.
 long open_sdk_output(const char* path, int flags);
 long open_command_output(int number);
-// These two also take the output of a command, which travels in the same way.
-bool is_sdk_output(int descriptor);
-long write_sdk_output(int descriptor, const struct iovec* parts, int count);
 
 // --- calls.c -------------------------------------------------------------------------------------
 

@@ -5,6 +5,8 @@
 // Unlike Linux, the host reports no reading of a folder or of the machine's files, and it ends the
 // watch of a removed file even if the file is still open. truncate() and the bind() of a unix
 // socket also show as an opening and a closing.
+#include <sys/ioctl.h>
+
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
 enum { max_instances = 32, max_watches = 8192, queue_size = 1 << 19 };
@@ -63,18 +65,24 @@ static Instance* instance_of(int descriptor) {
   return &inotify.instances[descriptors[descriptor].number];
 }
 
-int size_of_changes(int descriptor) { return instance_of(descriptor)->size; }
-
-struct SocketReadiness readiness_of_changes(int descriptor) {
+static struct SocketReadiness readiness_of_changes(int descriptor) {
   return (struct SocketReadiness){
-      .events = size_of_changes(descriptor) > 0 ? POLLIN | POLLRDNORM : 0,
+      .events = instance_of(descriptor)->size > 0 ? POLLIN | POLLRDNORM : 0,
       .changes = instance_of(descriptor)->changes};
 }
 
-long read_changes(int descriptor, struct iovec room) {
+static long ioctl_of_changes(int descriptor, unsigned request, long argument) {
+  if (request != FIONREAD) return usual_ioctl(descriptor, request, argument);
+  *(int*)argument = instance_of(descriptor)->size;
+  return 0;
+}
+
+static long read_changes(int descriptor, const struct iovec* parts, int count) {
+  if (count == 0) return 0;
+  const struct iovec room = *parts;
   Instance* const instance = instance_of(descriptor);
   char* const queue = inotify.queues[descriptors[descriptor].number];
-  if (instance->size == 0) return -EAGAIN;
+  if (instance->size == 0) return await_input(descriptor, 0);
   int taken = 0;
   while (taken < instance->size) {
     const size_t end = taken + sizeof(Event) + ((Event*)(queue + taken))->len;
@@ -91,10 +99,34 @@ long read_changes(int descriptor, struct iovec room) {
 
 // --- Instances and watches -----------------------------------------------------------------------
 
+// The last watch takes the place of this one.
+static void end_watch(FileWatch* watch) {
+  enqueue(watch->instance, &(Event){.wd = watch->id, .mask = IN_IGNORED}, "");
+  *watch = inotify.watches[--inotify.watch_count];
+}
+
+static void release_instance(int descriptor) {
+  for (int i = inotify.watch_count; i-- > 0;) {
+    if (inotify.watches[i].instance == descriptors[descriptor].number)
+      end_watch(&inotify.watches[i]);
+  }
+  instance_of(descriptor)->exists = false;
+}
+
+static const Kind change_queue = {
+    .read = read_changes,
+    .write = refuse_write,
+    .readiness = readiness_of_changes,
+    .ioctl = ioctl_of_changes,
+    .release = release_instance,
+    .read_may_wait = true,
+    .is_sequential = true,
+};
+
 long do_inotify_init1(int flags) {
   int number = 0;
   while (number < max_instances && inotify.instances[number].exists) ++number;
-  const long descriptor = number == max_instances ? -EMFILE : open_stand_in(change_queue, flags);
+  const long descriptor = number == max_instances ? -EMFILE : open_stand_in(&change_queue, flags);
   if (descriptor < 0) return descriptor;
   descriptors[descriptor].number = number;
   inotify.instances[number] = (Instance){.exists = true};
@@ -102,20 +134,6 @@ long do_inotify_init1(int flags) {
 }
 
 long do_inotify_init(void) { return do_inotify_init1(0); }
-
-// The last watch takes the place of this one.
-static void end_watch(FileWatch* watch) {
-  enqueue(watch->instance, &(Event){.wd = watch->id, .mask = IN_IGNORED}, "");
-  *watch = inotify.watches[--inotify.watch_count];
-}
-
-void close_inotify(int descriptor) {
-  for (int i = inotify.watch_count; i-- > 0;) {
-    if (inotify.watches[i].instance == descriptors[descriptor].number)
-      end_watch(&inotify.watches[i]);
-  }
-  instance_of(descriptor)->exists = false;
-}
 
 static bool is_watch_of(const FileWatch* watch, const struct stat* file) {
   return watch->inode == file->st_ino && watch->device == file->st_dev;
@@ -132,7 +150,7 @@ static long find_file_to_watch(const char* name, struct stat* file) {
 }
 
 long do_inotify_add_watch(int descriptor, const char* name, uint32_t mask) {
-  if (kind_of(descriptor) != change_queue || mask == 0) return -EINVAL;
+  if (kind_of(descriptor) != &change_queue || mask == 0) return -EINVAL;
   struct stat file;
   const long error = find_file_to_watch(name, &file);
   if (error != 0) return error;
@@ -152,7 +170,7 @@ long do_inotify_add_watch(int descriptor, const char* name, uint32_t mask) {
 }
 
 long do_inotify_rm_watch(int descriptor, int id) {
-  if (kind_of(descriptor) != change_queue) return -EINVAL;
+  if (kind_of(descriptor) != &change_queue) return -EINVAL;
   for (FileWatch* each = inotify.watches; each < inotify.watches + inotify.watch_count; ++each) {
     if (each->instance != descriptors[descriptor].number || each->id != id) continue;
     end_watch(each);
@@ -194,7 +212,7 @@ struct stat status_for_watches(const Path* path) {
 }
 
 void notify_of_file(int descriptor, uint32_t event) {
-  if (inotify.watch_count == 0 || kind_of(descriptor) != private_file) return;
+  if (inotify.watch_count == 0 || !is_private_file(descriptor)) return;
   struct stat file;
   if (KERNEL(fstat, descriptor, &file) != 0 || file.st_nlink == 0) return;
   tell_folder(real_path_of(descriptor), &file, event, 0);

@@ -65,7 +65,7 @@ static long place_mapping(long address, long size, int rights, int flags, int fi
   // The size of /etc/ld.so.cache must not move all later addresses, or installing any package would
   // change a run. So the machine's files get their room in large steps.
   enum { step = 4 << 20 };
-  const bool is_machines = (flags & MAP_ANONYMOUS) == 0 && kind_of(file) == shared_file;
+  const bool is_machines = (flags & MAP_ANONYMOUS) == 0 && is_shared_file(file);
   const long start = reserve(is_machines ? (size + step - 1) & -step : size);
   return start < 0 ? start : KERNEL(mmap, start, size, rights, flags | MAP_FIXED, file, offset);
 }
@@ -93,8 +93,7 @@ static void note_mappings_in(long address, long size) {
 long do_mmap(long address, long size, int rights, int flags, int file, long offset) {
   if (flags & MAP_HUGETLB) return -ENOMEM;  // Only some real machines have huge pages to give.
   const long start = place_mapping(address, size, rights, flags, file, offset);
-  if (start < 0 || (flags & (MAP_SHARED | MAP_ANONYMOUS)) != MAP_SHARED ||
-      kind_of(file) != private_file)
+  if (start < 0 || (flags & (MAP_SHARED | MAP_ANONYMOUS)) != MAP_SHARED || !is_private_file(file))
     return start;
   if ((rights & PROT_WRITE) || read_only_count == COUNT(read_only)) {
     note_mapping(inode_of(file));

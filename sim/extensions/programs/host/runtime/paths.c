@@ -113,10 +113,11 @@ static long translate(int directory_descriptor, const char* name, Path* path) {
   clear(&path->shared);
   clear(&path->own);
   if (name[0] != '/') {
-    const bool is_here = directory_descriptor == AT_FDCWD;
-    if (!is_here && kind_of(directory_descriptor) != directory) return -ENOTDIR;
-    append_names(&path->guest,
-                 is_here ? guest_directory.chars : descriptors[directory_descriptor].path);
+    const char* const start = directory_descriptor == AT_FDCWD
+                                  ? guest_directory.chars
+                                  : path_of_directory(directory_descriptor);
+    if (start == NULL) return -ENOTDIR;
+    append_names(&path->guest, start);
   }
   append_names(&path->guest, name);
   replace_pid(&path->guest);
@@ -167,7 +168,7 @@ int descriptor_named(const Path* path) {
     if (!starts_with(name, folders[i])) continue;
     const int descriptor = parse_number(name + length_of(folders[i]));
     // A file would have to be opened anew, with an offset of its own.
-    if (kind_of(descriptor) <= log_stream && !is_hosts(descriptor)) return descriptor;
+    if (kind_of(descriptor)->is_sequential && !is_hosts(descriptor)) return descriptor;
   }
   return -1;
 }

@@ -76,5 +76,5 @@ long open_process_file(const char* path, int flags) {
       wants_arguments ? guest_arguments : (struct iovec){text.chars, text.size};
   const long file = KERNEL(memfd_create, "proc", flags & O_CLOEXEC ? MFD_CLOEXEC : 0);
   KERNEL(pwritev, file, &content, 1, 0);
-  return adopt(file, project_file);
+  return adopt(file, &project_file);
 }

@@ -26,36 +26,9 @@ bool find_sdk_path(Path* path) {
   return path->shared.size > 0;
 }
 
-// The SDKs truncate the file and change its mode, so an empty file in memory stands in for it.
-long open_sdk_output(const char* path, int flags) {
-  if (!is_sdk_file(path)) return -ENOENT;
-  if (flags & O_DIRECTORY) return -ENOTDIR;
-  const long file =
-      adopt(KERNEL(memfd_create, "sdk", flags & O_CLOEXEC ? MFD_CLOEXEC : 0), sdk_output);
-  if (file < 0) return file;
-  const int stream_of_file =
-      compare(path, local_sdk_file) == 0 ? local_file_stream : shared_file_stream;
-  descriptors[file].number =
-      flags & O_APPEND ? stream_of_file : first_own_stream + shared.own_sdk_streams++;
-  return file;
-}
-
-// Programs see a pipe, as the server's own output is one. No byte passes through it.
-long open_command_output(int number) {
-  const long pipe = adopt(KERNEL(fcntl, output_descriptor, F_DUPFD_CLOEXEC, 0), command_output);
-  if (pipe >= 0) descriptors[pipe].number = number;
-  return pipe;
-}
-
-bool is_sdk_output(int descriptor) {
-  return descriptor == sdk_descriptor || kind_of(descriptor) == sdk_output ||
-         kind_of(descriptor) == command_output;
-}
-
-long write_sdk_output(int descriptor, const struct iovec* parts, int count) {
-  const struct ControlQuestion question = {
-      .what = kind_of(descriptor) == command_output ? control_command_output : control_sdk_output,
-      .number = descriptor == sdk_descriptor ? library_stream : descriptors[descriptor].number};
+// `what` is control_sdk_output or control_command_output.
+static long forward(long what, int descriptor, const struct iovec* parts, int count) {
+  const struct ControlQuestion question = {.what = what, .number = descriptors[descriptor].number};
   for (const struct iovec* part = parts; part < parts + count; ++part) {
     for (size_t done = 0; done < part->iov_len; done += max_transfer) {
       const struct iovec piece = {(char*)part->iov_base + done,
@@ -64,4 +37,69 @@ long write_sdk_output(int descriptor, const struct iovec* parts, int count) {
     }
   }
   return total_of(parts, count);
+}
+
+// --- The library and the two files ---------------------------------------------------------------
+
+static long write_sdk_output_at(int descriptor, const struct iovec* parts, int count, long offset) {
+  return forward(control_sdk_output, descriptor, parts, count);
+}
+
+static long write_sdk_output(int descriptor, const struct iovec* parts, int count) {
+  note_written_text(parts, count);
+  return forward(control_sdk_output, descriptor, parts, count);
+}
+
+static const Kind sdk_output = {
+    .write = write_sdk_output,
+    .write_at = write_sdk_output_at,
+    .begin_sync = sync_nothing,
+    .is_sequential = true,
+};
+
+void start_sdk(void) {
+  adopt(sdk_descriptor, &sdk_output);
+  descriptors[sdk_descriptor].number = library_stream;
+}
+
+// The SDKs truncate the file and change its mode, so an empty file in memory stands in for it.
+long open_sdk_output(const char* path, int flags) {
+  if (!is_sdk_file(path)) return -ENOENT;
+  if (flags & O_DIRECTORY) return -ENOTDIR;
+  const long file =
+      adopt(KERNEL(memfd_create, "sdk", flags & O_CLOEXEC ? MFD_CLOEXEC : 0), &sdk_output);
+  if (file < 0) return file;
+  const int stream_of_file =
+      compare(path, local_sdk_file) == 0 ? local_file_stream : shared_file_stream;
+  descriptors[file].number =
+      flags & O_APPEND ? stream_of_file : first_own_stream + shared.own_sdk_streams++;
+  return file;
+}
+
+// --- The standard output of a template's command, which travels in the same way ------------------
+
+static long write_command_output_at(int descriptor, const struct iovec* parts, int count,
+                                    long offset) {
+  return forward(control_command_output, descriptor, parts, count);
+}
+
+static long write_command_output(int descriptor, const struct iovec* parts, int count) {
+  note_written_text(parts, count);
+  return forward(control_command_output, descriptor, parts, count);
+}
+
+static const Kind command_output = {
+    .write = write_command_output,
+    .write_at = write_command_output_at,
+    .set_flags = keep_flags,
+    .ioctl = ioctl_of_output,
+    .begin_sync = sync_nothing,
+    .is_sequential = true,
+};
+
+// Programs see a pipe, as the server's own output is one. No byte passes through it.
+long open_command_output(int number) {
+  const long pipe = adopt(KERNEL(fcntl, output_descriptor, F_DUPFD_CLOEXEC, 0), &command_output);
+  if (pipe >= 0) descriptors[pipe].number = number;
+  return pipe;
 }

@@ -6,7 +6,7 @@ static Action actions[NSIG];
 static SignalCause causes[NSIG];
 // These signals were sent to the process while all threads blocked them, so any may take them.
 static uint64_t pending_for_process;
-static unsigned short signals_sent;  // This counts the edges of a signalfd, and may wrap around.
+unsigned short signals_sent;
 
 typedef struct {
   long restorer;
@@ -17,7 +17,7 @@ typedef struct {
 static uint64_t bit_of(int signal) { return (uint64_t)1 << (signal - 1); }
 static uint64_t* mask_in(ucontext_t* context) { return (uint64_t*)&context->uc_sigmask; }
 
-static uint64_t pending_signals(void) { return current->pending | pending_for_process; }
+uint64_t pending_signals(void) { return current->pending | pending_for_process; }
 void forget_pending_signals(void) { current->pending = pending_for_process = 0; }
 
 bool has_handler(int signal) { return actions[signal].handler > (long)SIG_IGN; }
@@ -102,8 +102,7 @@ long do_rt_sigreturn(void) {
   return current->registers[REG_RAX];
 }
 
-// Removes the lowest of these signals from those that are pending. Returns 0 if there is none.
-static int take_pending(uint64_t wanted, siginfo_t* info) {
+int take_pending(uint64_t wanted, siginfo_t* info) {
   const uint64_t found = pending_signals() & wanted;
   if (found == 0) return 0;
   const int signal = __builtin_ctzll(found) + 1;
@@ -303,43 +302,4 @@ long do_rt_sigsuspend(const uint64_t* mask) { return wait_with_mask(mask) ? do_p
 long do_rt_sigtimedwait(const uint64_t* wanted, siginfo_t* info, const struct timespec* timeout) {
   const int signal = take_pending(*wanted, info);
   return signal != 0 ? signal : poll_for(span_of(timeout), -EAGAIN);
-}
-
-// --- signalfd ------------------------------------------------------------------------------------
-
-long do_signalfd4(int descriptor, const uint64_t* signals, size_t size, int flags) {
-  if (size != sizeof *signals || (descriptor != -1 && kind_of(descriptor) != signal_queue))
-    return -EINVAL;
-  if (descriptor == -1) descriptor = (int)open_stand_in(signal_queue, flags);
-  if (descriptor >= 0) descriptors[descriptor].signals = *signals;
-  has_changed = true;
-  return descriptor;
-}
-
-long do_signalfd(int descriptor, const uint64_t* signals, size_t size) {
-  return do_signalfd4(descriptor, signals, size, 0);
-}
-
-struct SocketReadiness readiness_of_signals(int descriptor) {
-  const bool has_signal = pending_signals() & descriptors[descriptor].signals;
-  return (struct SocketReadiness){.events = has_signal ? POLLIN : 0, .changes = signals_sent};
-}
-
-long read_signals(int descriptor, struct iovec room) {
-  struct signalfd_siginfo* const out = room.iov_base;
-  if (room.iov_len < sizeof *out) return -EINVAL;
-  size_t count = 0;
-  siginfo_t info;
-  while (count < room.iov_len / sizeof *out &&
-         take_pending(descriptors[descriptor].signals, &info) != 0) {
-    const bool is_timer = info.si_code == SI_TIMER;
-    out[count++] = (struct signalfd_siginfo){.ssi_signo = info.si_signo,
-                                             .ssi_code = info.si_code,
-                                             .ssi_pid = info.si_pid,
-                                             .ssi_uid = info.si_uid,
-                                             .ssi_status = is_timer ? 0 : info.si_status,
-                                             .ssi_int = is_timer ? info.si_int : 0,
-                                             .ssi_ptr = is_timer ? (uint64_t)info.si_ptr : 0};
-  }
-  return count == 0 ? -EAGAIN : (long)(count * sizeof *out);
 }

@@ -8,6 +8,7 @@
 
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
+static const Kind simulated_socket;  // Its operations are at the end of this file.
 static char outgoing[max_transfer];
 
 // Answers a read from the preview in the simulator's last answer.
@@ -41,14 +42,16 @@ static const char* exchange(int number, long what, long size, long at) {
                   sent, (struct iovec){0});
 }
 
-long ask_socket(int descriptor, long what, long size, long at) {
-  if (kind_of(descriptor) != simulated_socket) return -ENOTSOCK;
+static bool is_socket(int descriptor) { return kind_of(descriptor) == &simulated_socket; }
+
+static long ask_socket(int descriptor, long what, long size, long at) {
+  if (!is_socket(descriptor)) return -ENOTSOCK;
   exchange(descriptors[descriptor].number, what, size, at);
   return simulator.result;
 }
 
 static bool is_datagram_socket(int descriptor) {
-  return kind_of(descriptor) == simulated_socket && descriptors[descriptor].has_datagrams;
+  return is_socket(descriptor) && descriptors[descriptor].has_datagrams;
 }
 
 static bool is_ready(int descriptor, int event) {
@@ -67,7 +70,7 @@ static long await_socket(int descriptor, int event, int flags, long result) {
 static long adopt_socket(int flags, bool has_datagrams) {
   const int number = (int)simulator.result;
   if (number < 0) return number;
-  const long descriptor = open_stand_in(simulated_socket, flags & (SOCK_NONBLOCK | SOCK_CLOEXEC));
+  const long descriptor = open_stand_in(&simulated_socket, flags & (SOCK_NONBLOCK | SOCK_CLOEXEC));
   if (descriptor < 0) refuse("it has too many open files and sockets", "");
   descriptors[descriptor].number = number;
   descriptors[descriptor].has_datagrams = has_datagrams;
@@ -98,8 +101,8 @@ long do_socket(int family, int type, int protocol) {
 }
 
 long do_shutdown(int descriptor, int how) {
-  return kind_of(descriptor) == simulated_socket ? ask_socket(descriptor, socket_shutdown, how, 0)
-                                                 : change_descriptor();
+  return is_socket(descriptor) ? ask_socket(descriptor, socket_shutdown, how, 0)
+                               : change_descriptor();
 }
 
 // --- Addresses and connections -------------------------------------------------------------------
@@ -122,7 +125,7 @@ static bool is_syslog(const struct sockaddr* address, socklen_t size) {
 // For a datagram, the first `data_size` bytes of `outgoing` follow the address.
 static long ask_with_address(int descriptor, long what, const struct sockaddr* address,
                              socklen_t size, size_t data_size, uint32_t source_ip) {
-  if (kind_of(descriptor) != simulated_socket) return -ENOTSOCK;
+  if (!is_socket(descriptor)) return -ENOTSOCK;
   if (size > sizeof(struct sockaddr_storage)) return -EINVAL;
   const Text path = path_in(address, size);
   struct stat file = {0};
@@ -146,7 +149,7 @@ static void store_address(void* out, socklen_t* size) {
 }
 
 static long get_address(int descriptor, bool of_peer, void* out, socklen_t* size) {
-  if (kind_of(descriptor) != simulated_socket) return pass_to_kernel();
+  if (!is_socket(descriptor)) return pass_to_kernel();
   const long error = ask_socket(descriptor, socket_address, of_peer, 0);
   if (error == 0) store_address(out, size);
   return error;
@@ -178,7 +181,7 @@ long do_listen(int descriptor, int backlog) {
 }
 
 long do_accept4(int listener, void* peer, socklen_t* size, int flags) {
-  if (kind_of(listener) != simulated_socket) return -ENOTSOCK;
+  if (!is_socket(listener)) return -ENOTSOCK;
   if (descriptors[listener].has_datagrams) return -EOPNOTSUPP;
   if (!is_ready(listener, POLLIN)) return await_socket(listener, POLLIN, 0, -EAGAIN);
   if (ask_socket(listener, socket_accept, 0, 0) >= 0) store_address(peer, size);
@@ -189,19 +192,11 @@ long do_accept(int listener, void* peer, socklen_t* size) {
   return do_accept4(listener, peer, size, 0);
 }
 
-long write_syslog(const struct msghdr* message) {
-  long written = 0;
-  for (size_t i = 0; i < message->msg_iovlen; ++i)
-    written += write_output(message->msg_iov[i].iov_base, message->msg_iov[i].iov_len);
-  write_output("\n", 1);
-  return written;
-}
-
 // As in Linux, the call after the handshake gives its result.
 long do_connect(int descriptor, const struct sockaddr* address, socklen_t size) {
-  if (is_syslog(address, size) && kind_of(descriptor) == simulated_socket) {
+  if (is_syslog(address, size) && is_socket(descriptor)) {
     if (!descriptors[descriptor].has_datagrams) return -EPROTOTYPE;
-    adopt(descriptor, output);
+    adopt(descriptor, &server_log);
     return 0;
   }
   if (current->state != polling) {
@@ -214,7 +209,8 @@ long do_connect(int descriptor, const struct sockaddr* address, socklen_t size) 
   return result == -EAGAIN ? await_socket(descriptor, POLLOUT, 0, result) : result;
 }
 
-long ask_about_interface(int descriptor, unsigned request, void* argument) {
+// Serves an ioctl of netdevice(7), with a struct ifconf or a struct ifreq.
+static long ask_about_interface(int descriptor, unsigned request, void* argument) {
   const struct iovec given = {argument, request == SIOCGIFCONF ? 0 : sizeof(struct ifreq)};
   const char* const bytes = ask_with(
       (struct ControlQuestion){
@@ -255,13 +251,12 @@ static long check_option(int level, int name) {
 }
 
 // Of SO_LINGER, the simulator hears only whether a close resets the connection.
-long do_setsockopt(int descriptor, int level, int name, const int* value, socklen_t size) {
-  if (kind_of(descriptor) == output && simulator.is_server) return 0;  // It leads to syslog.
-  if (kind_of(descriptor) != simulated_socket) return pass_to_kernel();
+static long set_socket_option(int descriptor, int level, int name, const int* value,
+                              socklen_t size) {
   const long error = check_option(level, name);
   if (error != 0) return error;
   if (level == SOL_IP && size == 1)
-    return do_setsockopt(descriptor, level, name, &(int){*(const uint8_t*)value}, sizeof(int));
+    return set_socket_option(descriptor, level, name, &(int){*(const uint8_t*)value}, sizeof(int));
   Nanoseconds* const timeout = timeout_of(descriptor, level, name);
   const bool lingers = level == SOL_SOCKET && name == SO_LINGER;
   if (size < (timeout != NULL ? sizeof(struct timeval)
@@ -278,7 +273,7 @@ long do_setsockopt(int descriptor, int level, int name, const int* value, sockle
 long do_getsockopt(int descriptor, int level, int name, void* value, socklen_t* size) {
   const bool wants_peer = level == SOL_SOCKET && name == SO_PEERCRED;
   // For a pair of sockets, the kernel would tell the real ids.
-  if (kind_of(descriptor) != simulated_socket)
+  if (!is_socket(descriptor))
     return wants_peer ? lacks("SO_PEERCRED for a pair of sockets", ENOPROTOOPT) : pass_to_kernel();
   const Nanoseconds* const timeout = timeout_of(descriptor, level, name);
   if (timeout != NULL) {
@@ -350,7 +345,7 @@ static long read_datagram(int descriptor, struct msghdr* message, int flags) {
   return flags & MSG_TRUNC ? size : kept;
 }
 
-long read_socket(int descriptor, struct msghdr* message, int flags) {
+static long receive_from_socket(int descriptor, struct msghdr* message, int flags) {
   if (flags & (MSG_ERRQUEUE | MSG_OOB)) return -EAGAIN;
   if (descriptors[descriptor].has_datagrams) return read_datagram(descriptor, message, flags);
   message->msg_controllen = message->msg_namelen = message->msg_flags = 0;
@@ -391,7 +386,8 @@ static long source_in_controls(const struct msghdr* message) {
   return __builtin_bswap32(source);
 }
 
-long write_socket(int descriptor, const struct msghdr* message, int flags) {
+static long send_to_socket(int descriptor, const struct msghdr* message, int flags) {
+  if (passes_descriptors(message)) refuse("it passes a descriptor over a named unix socket", "");
   const size_t size = total_of(message->msg_iov, message->msg_iovlen);
   if (!is_datagram_socket(descriptor))
     return send_all(descriptor, message->msg_iov, -1, 0, size, flags);
@@ -418,7 +414,7 @@ long do_sendmmsg(int descriptor, struct mmsghdr* messages, unsigned count, int f
   for (unsigned done = 0; done < count; ++done, flags |= MSG_DONTWAIT) {
     // A later send would consume the error, which the next call must report.
     if (done > 0 && is_ready(descriptor, POLLERR)) return done;
-    const long size = do_sendmsg(descriptor, &messages[done].msg_hdr, flags);
+    const long size = send_to_socket(descriptor, &messages[done].msg_hdr, flags);
     if (size < 0) return done > 0 ? done : size;
     messages[done].msg_len = size;
   }
@@ -429,7 +425,7 @@ long do_recvmmsg(int descriptor, struct mmsghdr* messages, unsigned count, int f
   if (!is_datagram_socket(descriptor))
     refuse("it uses recvmmsg on a stream or a pair of sockets", "");
   for (unsigned done = 0; done < count; ++done, flags |= MSG_DONTWAIT) {
-    const long size = read_socket(descriptor, &messages[done].msg_hdr, flags);
+    const long size = receive_from_socket(descriptor, &messages[done].msg_hdr, flags);
     if (size < 0) return done > 0 ? done : size;
     messages[done].msg_len = size;
   }
@@ -438,10 +434,52 @@ long do_recvmmsg(int descriptor, struct mmsghdr* messages, unsigned count, int f
 
 // Between two files, libraries fall back to read and write.
 long do_sendfile(int descriptor, int file, off_t* offset, size_t size) {
-  if (kind_of(descriptor) != simulated_socket || is_datagram_socket(descriptor)) return -ENOSYS;
+  if (!is_socket(descriptor) || is_datagram_socket(descriptor)) return -ENOSYS;
   const long from = offset != NULL ? *offset : KERNEL(lseek, file, 0, SEEK_CUR);
   const long sent = send_all(descriptor, NULL, file, from, size, 0);
   if (sent > 0 && offset != NULL) *offset += sent;
   if (sent > 0 && offset == NULL) KERNEL(lseek, file, sent, SEEK_CUR);
   return sent;
 }
+
+// --- The kind ------------------------------------------------------------------------------------
+
+static long read_socket(int descriptor, const struct iovec* parts, int count) {
+  struct msghdr message = message_of(parts, count);
+  return receive_from_socket(descriptor, &message, 0);
+}
+
+static long write_socket(int descriptor, const struct iovec* parts, int count) {
+  const struct msghdr message = message_of(parts, count);
+  return send_to_socket(descriptor, &message, 0);
+}
+
+static struct SocketReadiness readiness_of_socket(int descriptor) {
+  return shared.readiness[descriptors[descriptor].number];
+}
+
+static long ioctl_of_socket(int descriptor, unsigned request, long argument) {
+  if (request >= SIOCGIFNAME && request <= SIOCGIFTXQLEN)
+    return ask_about_interface(descriptor, request, (void*)argument);
+  if (request != FIONREAD) return usual_ioctl(descriptor, request, argument);
+  *(int*)argument = (int)ask_socket(descriptor, socket_unread, 0, 0);
+  return 0;
+}
+
+static void stat_socket(int descriptor, struct stat* status) { status->st_mode = S_IFSOCK | 0755; }
+
+static void release_socket(int descriptor) { ask_socket(descriptor, socket_close, 0, 0); }
+
+static const Kind simulated_socket = {
+    .read = read_socket,
+    .write = write_socket,
+    .receive = receive_from_socket,
+    .send = send_to_socket,
+    .set_option = set_socket_option,
+    .readiness = readiness_of_socket,
+    .ioctl = ioctl_of_socket,
+    .stat = stat_socket,
+    .release = release_socket,
+    .read_may_wait = true,
+    .is_sequential = true,
+};

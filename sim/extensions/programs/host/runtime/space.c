@@ -10,7 +10,7 @@ long free_space(void) {
   room = disk_size - simulator.used;
   for (int each = 0; each < descriptor_count; ++each) {
     struct stat status;
-    if (kind_of(each) == private_file && KERNEL(fstat, each, &status) == 0 && status.st_nlink == 0)
+    if (is_private_file(each) && KERNEL(fstat, each, &status) == 0 && status.st_nlink == 0)
       room -= status.st_size;
   }
   return room > 0 ? room : 0;
@@ -30,7 +30,7 @@ static long size_of(int descriptor) {
 }
 
 bool may_grow_to(int descriptor, long size) {
-  return kind_of(descriptor) != private_file || take_space(size - size_of(descriptor));
+  return !is_private_file(descriptor) || take_space(size - size_of(descriptor));
 }
 
 long on_real_disk(long result) {
@@ -51,15 +51,4 @@ long write_private_file(int descriptor, const struct iovec* parts, int count, lo
     note_change(descriptor,
                 (struct ControlQuestion){.what = control_written, .size = written, .at = offset});
   return written;
-}
-
-long do_pwritev(int descriptor, const struct iovec* parts, int count, long offset) {
-  if (is_sdk_output(descriptor)) return write_sdk_output(descriptor, parts, count);
-  if (kind_of(descriptor) != private_file) return pass_to_kernel();
-  const long written = write_private_file(descriptor, parts, count, offset);
-  return written > 0 && descriptors[descriptor].syncs ? sync_file(descriptor, written) : written;
-}
-
-long do_pwrite64(int descriptor, char* bytes, size_t size, long offset) {
-  return do_pwritev(descriptor, &(struct iovec){bytes, size}, 1, offset);
 }
