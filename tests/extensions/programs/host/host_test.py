@@ -106,6 +106,8 @@ class Calls(Case):
                 "signal.sigtimedwait([signal.SIGUSR1], .1)",
                 "signal.setitimer(signal.ITIMER_REAL, .1); signal.pause()",
                 "r, w = os.pipe(); threading.Timer(.1, os.write, (w, b'x')).start(); os.read(r, 1)",
+                "c = ctypes.CDLL(None); t = c.timerfd_create(1, 0); "
+                "c.timerfd_settime(t, 0, (ctypes.c_long * 4)(0, 0, 0, 10**8), None); os.read(t, 8)",
                 "while time.monotonic() < start + .1: pass"]
         [spans] = self.probe(f"""signal.signal(signal.SIGALRM, lambda *_: 0)
 result = []

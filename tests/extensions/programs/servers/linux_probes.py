@@ -25,7 +25,8 @@ NUMBERS = {"shmget": 29, "shmat": 30, "shmctl": 31, "shmdt": 67, "prctl": 157, "
            "io_destroy": 207, "io_getevents": 208, "io_submit": 209, "io_cancel": 210,
            "inotify_add_watch": 254, "inotify_rm_watch": 255, "signalfd4": 289,
            "inotify_init1": 294, "recvmmsg": 299, "sendmmsg": 307, "capget": 125, "capset": 126,
-           "sendto": 44, "recvfrom": 45, "unassigned": 400}
+           "sendto": 44, "recvfrom": 45, "timerfd_create": 283, "timerfd_settime": 286,
+           "timerfd_gettime": 287, "unassigned": 400}
 LOOPBACK = "127.0.0.1"
 
 
@@ -336,6 +337,117 @@ def probe_parent_death():
     print(os.wait()[1])
 
 
+# A busy machine can delay a probe at any moment. So a timer that must not expire is set to an hour,
+# and one that must have expired several times is set to begin in the past.
+HOUR = 3600
+ABSOLUTE = 1  # This is TFD_TIMER_ABSTIME.
+
+
+def new_timer(flags=0, clock=time.CLOCK_MONOTONIC):
+    return call("timerfd_create", clock, flags)
+
+
+def in_hours(setting):
+    """Returns the interval of a struct itimerspec, and the time that is left."""
+    return [round((setting[i] + setting[i + 1] / 1e9) / HOUR, 1) for i in (0, 2)]
+
+
+def set_timer(timer, value, interval=0, flags=0):
+    """Takes seconds, and returns the former setting or an error."""
+    parts = [part for span in (interval, value) for part in divmod(round(span * 1e9), 10**9)]
+    old = (ctypes.c_long * 4)(9, 9, 9, 9)
+    return call("timerfd_settime", timer, flags, struct.pack("4q", *parts), old) or in_hours(old)
+
+
+def setting_of(timer):
+    setting = (ctypes.c_long * 4)(9, 9, 9, 9)
+    return call("timerfd_gettime", timer, setting) or in_hours(setting)
+
+
+def expirations(timer):
+    return attempt(lambda: struct.unpack("Q", os.read(timer, 99))[0])
+
+
+def probe_timerfd_errors():
+    timer, pipe = new_timer(os.O_NONBLOCK | os.O_CLOEXEC), os.pipe()[0]
+    print(new_timer(1), [new_timer(0, clock) for clock in (2, 3, 4, 5, 6, 11, 99, -1)],
+          os.get_blocking(timer), os.get_inheritable(timer), os.get_inheritable(new_timer()))
+    print([(set_timer(each, 1), setting_of(each)) for each in (pipe, 999, -1)],
+          set_timer(timer, 1, flags=4), call("timerfd_settime", timer, 0, 0, 0),
+          call("timerfd_gettime", timer, 0))
+    for parts in (0, 0, 0, 10**9), (0, 0, -1, 0), (0, -1, 1, 0), (-1, 0, 1, 0), (0, 0, 2**62, 0):
+        print(call("timerfd_settime", timer, 0, struct.pack("4q", *parts), 0), expirations(timer))
+    set_timer(timer, 1e-9, 2**62, ABSOLUTE)
+    halves = bytearray(3), bytearray(6)
+    print(await_input(timer), attempt(os.read, timer, 7), attempt(os.write, timer, bytes(8)),
+          attempt(os.pread, timer, 8, 0), os.readv(timer, halves), halves, expirations(timer))
+    print(all(os.close(new_timer()) is None for _ in range(10_000)))
+
+
+def probe_timerfd_settings():
+    for clock in time.CLOCK_REALTIME, time.CLOCK_MONOTONIC, time.CLOCK_BOOTTIME:
+        timer, start = new_timer(os.O_NONBLOCK, clock), time.clock_gettime(clock)
+        print(setting_of(timer), expirations(timer), set_timer(timer, HOUR, 2 * HOUR),
+              setting_of(timer), expirations(timer), events(timer))
+        print(set_timer(timer, start + 3 * HOUR, 0, ABSOLUTE), set_timer(timer, 0, HOUR),
+              setting_of(timer), expirations(timer))
+        set_timer(timer, start + 0.05, 0, ABSOLUTE)
+        print(await_input(timer), time.clock_gettime(clock) > start + 0.049, setting_of(timer),
+              expirations(timer), expirations(timer), events(timer))
+        set_timer(timer, 0.001)
+        print(await_input(timer), set_timer(timer, HOUR), events(timer), expirations(timer))
+    timer = new_timer(os.O_NONBLOCK, time.CLOCK_REALTIME)
+    set_timer(timer, time.time() - 3.5 * HOUR, HOUR, ABSOLUTE)
+    print(await_input(timer), setting_of(timer), expirations(timer), setting_of(timer),
+          expirations(timer))
+
+
+def probe_timerfd_waits():
+    timer, level, edge = new_timer(), select.epoll(), select.epoll()
+    level.register(timer, select.EPOLLIN | select.EPOLLOUT)
+    edge.register(timer, select.EPOLLIN | select.EPOLLET)
+    waits = {"read": lambda: None, "poll": lambda: await_input(timer),
+             "select": lambda: [len(each) for each in select.select(*[[timer]] * 3)],
+             "level": lambda: [found for _, found in level.poll() + level.poll(0)],
+             "edge": lambda: [found for _, found in edge.poll() + edge.poll(0)]}
+    for name, wait in [*waits.items()] * 2:
+        start = time.monotonic()
+        set_timer(timer, 0.02)
+        print(name, wait(), expirations(timer), time.monotonic() >= start + 0.02, level.poll(0))
+
+    # A periodic timer has no further edge until it is read.
+    start = time.monotonic()
+    set_timer(timer, 0.01, 0.01)
+    print(len(edge.poll()), len(edge.poll(0.05)), (count := expirations(timer)) >= 6,
+          len(edge.poll()), count + expirations(timer) <= (time.monotonic() - start) * 100)
+    set_timer(timer, HOUR)
+    threading.Timer(0.02, set_timer, (timer, 0.02)).start()
+    print(expirations(timer))
+    signal.signal(signal.SIGALRM, lambda *_: None)
+    signal.setitimer(signal.ITIMER_REAL, 0.02, 0.02)
+    print(libc.read(timer, ctypes.create_string_buffer(8), 8), errno.errorcode[ctypes.get_errno()])
+    signal.setitimer(signal.ITIMER_REAL, 0)
+
+
+def probe_timerfd_copies():
+    original = new_timer()
+    timer = os.dup(original)
+    set_timer(original, HOUR)
+    os.close(original)
+    other = new_timer()
+    print(setting_of(timer), setting_of(other))
+    in_child(lambda: (time.sleep(0.02), set_timer(timer, 0.02)))
+    print(expirations(timer), os.wait()[1])
+    in_child(lambda: print(expirations(timer), flush=True))
+    time.sleep(0.02)
+    set_timer(timer, 0.02)
+    print(os.wait()[1], events(timer))
+    set_timer(timer, 0.05)
+    in_child(lambda: (os.dup2(timer, 0), os.execv("/usr/bin/od", ["od", "-An", "-N8", "-tu8"])))
+    os.close(timer)
+    print(os.wait()[1])
+
+
 def changes_in(queue):
     data, found = attempt(os.read, queue, 9999), []
     while data and data != "EAGAIN":
@@ -413,6 +525,7 @@ def probe_kinds_of_descriptors():
     room = ctypes.create_string_buffer(128)
     kinds = {"signalfd": call("signalfd4", -1, bytes(8), 8, os.O_NONBLOCK),
              "inotify": call("inotify_init1", os.O_NONBLOCK),
+             "timerfd": new_timer(os.O_NONBLOCK),
              "own file": os.open("file", os.O_RDWR | os.O_CREAT),
              "file of the machine": os.open("/bin/sh", os.O_RDONLY),
              "folder": os.open(".", os.O_RDONLY),

@@ -57,6 +57,9 @@ class Probes(ServerCase):
     def test_signals(self):
         self.compare("signalfd", "parent_death")
 
+    def test_timerfd(self):
+        self.compare("timerfd_errors", "timerfd_settings", "timerfd_waits", "timerfd_copies")
+
     def test_inotify(self):
         self.compare("inotify", "random_changes_of_files")
 
@@ -164,6 +167,16 @@ print(); os.sync()"""
             {"at": "1s", "for": "1s", "crash": {"nodes": 1, "refuse": True}},
             {"at": "50s", "for": "1s", "crash": 1}])
         self.assertEqual("".join(said.split()), "111" "222" "113")
+
+    def test_a_timerfd_expires_on_time_and_counts_the_periods_of_a_pause(self):
+        ticks = """from linux_probes import expirations, new_timer, set_timer
+timer, start = new_timer(), time.monotonic(); set_timer(timer, 2, 1)
+for _ in range(4): print(expirations(timer), round((time.monotonic() - start) * 1000))"""
+        group = server(ticks, files={"linux_probes.py": PROBES.read_text().splitlines()})
+        said = self.logs(group, faults=[{"at": "3500ms", "pause": 1, "for": "3s"}])
+        counts, times = zip(*(map(int, line.split()) for line in said.splitlines()))
+        self.assertEqual(counts, (1, 1, 3, 1))
+        self.assertEqual(times, (2000, 3000, pytest.approx(6500, abs=50), 7000))
 
     def test_an_asynchronous_sync_ends_with_the_disk(self):
         writes = """import ctypes, struct; from linux_probes import call

@@ -62,11 +62,11 @@ static const Call calls[512] = {
     QUIET(getpgrp), QUIET(getpgid), QUIET(setpgid), QUIET(getsid), QUIET(setsid),
     ANSWERS(pidfd_open, -ENOSYS),
 
-    // Time (clocks.c). Libraries that find no timerfd give their timeouts to epoll.
+    // Time (clocks.c, timerfd.c).
     SWITCHES(clock_gettime), SWITCHES(gettimeofday), SWITCHES(time), SWITCHES(times),
     QUIET(clock_getres), SWITCHES(nanosleep), SWITCHES(clock_nanosleep), QUIET(alarm),
     QUIET(setitimer), QUIET(timer_create), QUIET(timer_settime), QUIET(timer_delete),
-    ANSWERS(timerfd_create, -ENOSYS),
+    QUIET(timerfd_create), QUIET(timerfd_settime), QUIET(timerfd_gettime),
 
     // Signals within the guest (signals.c, signalfd.c).
     QUIET(rt_sigaction), QUIET(rt_sigprocmask), QUIET(rt_sigreturn), QUIET(sigaltstack),

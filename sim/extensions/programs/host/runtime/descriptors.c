@@ -197,6 +197,18 @@ long await_input(int descriptor, int flags) {
   return blocks(descriptor, flags) ? poll_for(never, 0) : -EAGAIN;
 }
 
+void copy_parts(const struct iovec* part, char* bytes, size_t size, bool gathers) {
+  for (size_t skipped = current->written; size > 0; ++part) {
+    const size_t from = least_of(skipped, part->iov_len),
+                 length = least_of(size, part->iov_len - from);
+    char* const own = (char*)part->iov_base + from;
+    memcpy(gathers ? bytes : own, gathers ? own : bytes, length);
+    skipped -= from;
+    bytes += length;
+    size -= length;
+  }
+}
+
 long refuse_write(int descriptor, const struct iovec* parts, int count) { return -EINVAL; }
 
 long do_readv(int descriptor, const struct iovec* parts, int count) {

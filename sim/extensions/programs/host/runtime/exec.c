@@ -176,6 +176,7 @@ __attribute__((used)) void start_host(long* stack) {
   start_processes();
   start_shared_memory();
   start_inotify();
+  start_timerfd();
   start_scheduler(next_random(&seed));
   start_paths(words[1]);
   const long error = prepare_command(words[2], words + 3, environment);

@@ -80,6 +80,12 @@ long do_timer_create(clockid_t clock, const struct sigevent* event, int* id);
 long do_timer_settime(int id, int flags, const struct itimerspec* wanted, struct itimerspec* old);
 long do_timer_delete(int id);
 
+// timerfd.c
+long do_timerfd_create(clockid_t clock, int flags);
+long do_timerfd_gettime(int descriptor, struct itimerspec* setting);
+long do_timerfd_settime(int descriptor, int flags, const struct itimerspec* wanted,
+                        struct itimerspec* old);
+
 // signals.c
 long do_rt_sigreturn(void);
 void on_timeout(int signal, siginfo_t* info, ucontext_t* context);

@@ -227,6 +227,12 @@ Nanoseconds ring_timers(void);
 // A new process has no timers. A new program keeps only the one of alarm().
 void forget_timers(bool keeps_alarm);
 
+// --- timerfd.c -----------------------------------------------------------------------------------
+
+void start_timerfd(void);
+// Returns the first moment after `time` at which a timerfd of the node becomes ready, or never.
+Nanoseconds next_timerfd_after(Nanoseconds time);
+
 // --- signals.c -----------------------------------------------------------------------------------
 
 bool has_handler(int signal);
@@ -347,7 +353,7 @@ typedef struct {
   // is null for a stream; see kind_of().
   const Kind* kind;
   bool syncs;  // O_SYNC
-  int number;  // This identifies a socket, an epoll, an inotify instance or a stream of sdk.c.
+  int number;  // This identifies the object among those of its kind, such as a socket or a timer.
   // This counts the copies of the descriptor in all processes, if its kind has `release`.
   int* holders;
   bool has_datagrams;
@@ -377,6 +383,8 @@ bool is_hosts(int descriptor);
 bool blocks(int descriptor, int flags);
 // Ends a read that has found nothing: it waits, or fails with EAGAIN.
 long await_input(int descriptor, int flags);
+// Copies from `bytes` to the parts, or the other way. It skips Thread::written bytes of the parts.
+void copy_parts(const struct iovec* parts, char* bytes, size_t size, bool gathers);
 // Closes the descriptors that have FD_CLOEXEC.
 void close_on_exec(void);
 // Serves the requests of ioctl() that all kinds have.

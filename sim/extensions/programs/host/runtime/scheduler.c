@@ -208,9 +208,11 @@ static void await_simulator(Nanoseconds deadline) {
 
 // Ends the waits that are over. Returns the earliest deadline of the others.
 static Nanoseconds end_waits(void) {
+  static Nanoseconds last_look;
   Nanoseconds earliest = ring_timers();
-  const bool changed = has_changed;
+  const bool changed = has_changed || next_timerfd_after(last_look) <= now;
   has_changed = false;
+  last_look = now;
   for (Thread* each = threads; each < threads + thread_count; ++each) {
     if (each->state <= runnable) continue;
     if (each->state == polling && (changed || each->deadline <= now)) retry(each);
@@ -220,7 +222,7 @@ static Nanoseconds end_waits(void) {
       each->state = runnable;
     }
   }
-  return earliest;
+  return least_of(earliest, next_timerfd_after(now));
 }
 
 static Thread* pick_runnable(void) {

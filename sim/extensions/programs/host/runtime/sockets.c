@@ -294,19 +294,6 @@ long do_getsockopt(int descriptor, int level, int name, void* value, socklen_t* 
 
 // --- Reading and writing. Thread::written counts the bytes of a call that is tried again. --------
 
-// Copies from `bytes` to the rest of the parts, or the other way.
-static void copy_parts(const struct iovec* part, char* bytes, size_t size, bool gathers) {
-  for (size_t skipped = current->written; size > 0; ++part) {
-    const size_t from = least_of(skipped, part->iov_len),
-                 length = least_of(size, part->iov_len - from);
-    char* const own = (char*)part->iov_base + from;
-    memcpy(gathers ? bytes : own, gathers ? own : bytes, length);
-    skipped -= from;
-    bytes += length;
-    size -= length;
-  }
-}
-
 static long done_or(long result) { return current->written > 0 ? (long)current->written : result; }
 
 // A short result promises an empty buffer, on which edge-triggered programs rely.
