@@ -145,6 +145,13 @@ for reading, writing in os.pipe(), [each.detach() for each in socket.socketpair(
                 self.probe(code, 2)
                 self.require_not_covered(value)
 
+    def test_a_timerfd_behind_two_waits_ends_the_run(self):
+        wait = "inner.register(ctypes.CDLL(None).timerfd_create(1, 0))"
+        nest = "outer.register(inner)"
+        for first, second in (wait, nest), (nest, wait):
+            self.probe(f"inner, outer = select.epoll(), select.epoll(); {first}; {second}", 2)
+            self.require_not_covered("epoll")
+
     def test_the_network_is_out_of_bounds(self):
         self.probe("import socket; socket.socket()", 1, "Address family not supported")
 

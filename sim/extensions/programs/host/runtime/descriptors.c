@@ -52,7 +52,7 @@ long adopt(long descriptor, const Kind* kind) {
   known->number = 0;
   known->inode = 0;
   known->timeouts[0] = known->timeouts[1] = 0;
-  known->syncs = false;
+  known->syncs = known->is_nested = false;
   known->path[0] = known->listed[0] = 0;
   return descriptor;
 }

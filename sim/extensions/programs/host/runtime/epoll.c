@@ -35,16 +35,33 @@ void stop_watching(int descriptor) {
   }
 }
 
+static _Noreturn void refuse_nesting(void) {
+  refuse("it waits for an epoll with poll, select or another epoll", "");
+}
+
+// A program without a network may nest an epoll, as long as the kernel knows all that it watches.
 void refuse_nested_epoll(int descriptor) {
-  if (simulator.host_name[0] != 0 && number_of(descriptor) != 0)
-    refuse("it waits for an epoll with poll, select or another epoll", "");
+  const int number = number_of(descriptor);
+  if (number == 0) return;
+  if (simulator.host_name[0] != 0) refuse_nesting();
+  for (const Watch* each = watches; each < watches + watch_count; ++each) {
+    if (each->epoll == number) refuse_nesting();
+  }
+}
+
+static void mark_as_nested(int number) {
+  for (int copy = 0; copy < descriptor_count; ++copy) {
+    if (number_of(copy) == number) descriptors[copy].is_nested = true;
+  }
 }
 
 long do_epoll_ctl(int epoll, int operation, int descriptor, const struct epoll_event* wanted) {
   refuse_nested_epoll(descriptor);
+  if (number_of(descriptor) != 0) mark_as_nested(number_of(descriptor));
   if (!has_stand_in(descriptor)) return change_descriptor();
   const int number = number_of(epoll);
   if (number == 0) return -EINVAL;
+  if (descriptors[epoll].is_nested) refuse_nesting();
   Watch* watch = watches;
   while (watch < watches + watch_count &&
          (watch->descriptor != descriptor || watch->epoll != number))

@@ -357,6 +357,7 @@ typedef struct {
   // This counts the copies of the descriptor in all processes, if its kind has `release`.
   int* holders;
   bool has_datagrams;
+  bool is_nested;           // Another epoll has watched this one.
   uint64_t signals;         // A signalfd reads these.
   long inode;               // of a private file or folder; 0 for anything else
   Nanoseconds timeouts[2];  // SO_RCVTIMEO and SO_SNDTIMEO
@@ -524,7 +525,7 @@ void notify_of_rename(const Path* from, const Path* to, const struct stat* repla
 long ready_events(int epoll, void* events, int most);
 // Takes a descriptor of any kind that is being closed.
 void stop_watching(int descriptor);
-// The kernel cannot tell whether an epoll with simulated sockets is ready.
+// The kernel cannot tell whether an epoll that watches a stand-in is ready.
 void refuse_nested_epoll(int descriptor);
 
 // --- space.c -------------------------------------------------------------------------------------
