@@ -31,16 +31,6 @@ std::string memory_info() {
   return text + "HugePages_Total: 0\nHugepagesize: 2048 kB\n";
 }
 
-// Computing takes no simulated time, so all counters stay at zero.
-std::string kernel_statistics() {
-  constexpr std::string_view times = "0 0 0 0 0 0 0 0 0 0";
-  std::string text = formatted("cpu  {}\n", times);
-  for (int cpu = 0; cpu < guest_cpus; ++cpu) text += formatted("cpu{} {}\n", cpu, times);
-  return text +
-         formatted("intr 0\nctxt 0\nbtime {}\nprocesses 1\nprocs_running 1\nprocs_blocked 0\n",
-                   first_second - first_uptime);
-}
-
 }  // namespace
 
 std::vector<InstalledFile> machine_files(const std::string& host_name) {
@@ -49,15 +39,11 @@ std::vector<InstalledFile> machine_files(const std::string& host_name) {
   std::vector<InstalledFile> files{
       {"/etc/hostname", host_name + '\n'},
       {"/etc/machine-id", half_of_id + half_of_id + '\n'},
-      {"/proc/1/", ""},
       {"/proc/cpuinfo", cpu_info()},
       {"/proc/meminfo", memory_info()},
-      {"/proc/stat", kernel_statistics()},
       {"/proc/loadavg", "0.00 0.00 0.00 1/1 1\n"},
       {"/proc/version", "Linux version " BALLAST_GUEST_RELEASE " #1\n"},
       {"/proc/mounts", "/dev/root / ext4 rw 0 0\n"},
-      {"/proc/self/mountinfo", "1 1 0:1 / / rw - ext4 /dev/root rw\n"},
-      {"/proc/self/cgroup", "0::/\n"},
       {"/proc/sys/kernel/hostname", host_name + '\n'},
       {"/proc/sys/kernel/osrelease", BALLAST_GUEST_RELEASE "\n"},
       {"/proc/sys/net/core/somaxconn", formatted("{}\n", int{max_listen_backlog})},
@@ -66,10 +52,15 @@ std::vector<InstalledFile> machine_files(const std::string& host_name) {
     files.push_back({formatted("/sys/devices/system/cpu/{}", name), all_cpus});
   for (int cpu = 0; cpu < guest_cpus; ++cpu)
     files.push_back({formatted("/sys/devices/system/cpu/cpu{}/", cpu), ""});
-  // The host fills these in whenever a process opens them; see host/runtime/process_files.c.
-  for (const char* name :
-       {"uptime", "self/cmdline", "self/maps", "self/stat", "self/statm", "self/status"})
-    files.push_back({formatted("/proc/{}", name), ""});
+  // The host fills in the empty files whenever a process reads them, and shows the folder of init
+  // for every other process; see host/runtime/process_files.c.
+  for (const char* path : {"/proc/stat", "/proc/uptime"}) files.push_back({path, ""});
+  for (const std::string folder : {"/proc/self/", "/proc/1/"}) {
+    files.push_back({folder + "mountinfo", "1 1 0:1 / / rw - ext4 /dev/root rw\n"});
+    files.push_back({folder + "cgroup", "0::/\n"});
+    for (const char* name : {"cmdline", "comm", "environ", "maps", "stat", "statm", "status"})
+      files.push_back({folder + name, ""});
+  }
   return files;
 }
 

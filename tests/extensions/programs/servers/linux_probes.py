@@ -239,6 +239,142 @@ def probe_machine():
     print(os.path.isdir(folder), os.wait()[1], os.path.isdir(folder))
 
 
+def contents(path):
+    def read():
+        with open(path, "rb") as file:
+            return file.read()
+    return attempt(read)
+
+
+def stat_of(process):
+    """Returns the fields of /proc/PID/stat under their numbers in proc(5)."""
+    before, _, after = contents(f"/proc/{process}/stat").decode().rpartition(") ")
+    return dict(enumerate([*before.split(" (", 1), *after.split()], 1))
+
+
+def status_of(process):
+    lines = contents(f"/proc/{process}/status").decode().splitlines()
+    return {name: value.strip() for name, value in (line.split(":", 1) for line in lines)}
+
+
+def await_state(process, state, name=None):
+    """Returns whether the process has reached this state, and has this name if one is given."""
+    for _ in range(2000):
+        fields = stat_of(process)
+        if fields[3] == state and name in (None, fields[2]):
+            return True
+        time.sleep(0.01)
+    return False
+
+
+def describe(process):
+    fields, status, folder = stat_of(process), status_of(process), f"/proc/{process}"
+    ids = process, os.getpid(), os.getpgid(process), os.getsid(process)
+    print(len(fields), [fields[number] for number in (2, 3, 20, 52)],
+          [int(fields[number]) for number in (1, 4, 5, 6)] == list(ids),
+          [status[name] for name in ("Name", "State", "Threads")],
+          [int(status[name]) for name in ("Tgid", "Pid", "PPid")] == [process, *ids[:2]],
+          status["Uid"].split() == [str(os.getuid())] * 4, contents(folder + "/comm"),
+          len(contents(folder + "/statm").split()), str(process) in os.listdir("/proc"))
+
+
+def probe_life_of_a_process():
+    def become_sleep():
+        os.setsid()
+        os.chdir("/usr")
+        os.execve("/bin/sleep", ["another name", "99"], {"A": "1", "B": "2"})
+
+    time.sleep(0.1)
+    before = time.clock_gettime(time.CLOCK_BOOTTIME)
+    child = in_child(become_sleep)
+    folder = f"/proc/{child}"
+    start, boot = int(stat_of(child)[22]), contents("/proc/stat").split(b"btime")[1].split()[0]
+    now = time.clock_gettime(time.CLOCK_BOOTTIME)
+    print(before - 0.02 < start / 100 <= now, int(stat_of("self")[22]) < start,
+          -1 < time.time() - now - int(boot) < 2)
+    print(await_state(child, "S", "sleep"), int(stat_of(child)[22]) == start)
+    describe(child)
+    print(contents(folder + "/cmdline"), os.readlink(folder + "/exe"), os.readlink(folder + "/cwd"),
+          os.path.samefile(folder + "/exe", "/bin/sleep"), os.path.isdir(folder + "/cwd/bin"),
+          contents(folder + "/environ").split(b"\0")[:2])
+    opened, open_folder = os.open(folder + "/stat", os.O_RDONLY), os.open(folder, os.O_RDONLY)
+    print(os.read(opened, 999).split()[2], os.read(opened, 999), os.fstat(opened).st_size,
+          attempt(os.write, opened, b"x"),
+          attempt(os.unlink, folder + "/stat") in ("EACCES", "EPERM"),
+          {"cmdline", "comm", "stat", "statm", "status"} <= set(os.listdir(open_folder)),
+          os.read(os.open("comm", os.O_RDONLY, dir_fd=open_folder), 99))
+
+    os.kill(child, signal.SIGTERM)
+    print(await_state(child, "Z"), os.pread(opened, 999, 0).split()[2],
+          os.lseek(opened, 0, os.SEEK_SET), os.read(opened, 999).split()[2])
+    describe(child)
+    print(contents(folder + "/cmdline"), attempt(os.readlink, folder + "/exe"), os.kill(child, 0))
+
+    os.wait()
+    print(contents(folder + "/stat"), os.path.exists(folder), str(child) in os.listdir("/proc"),
+          attempt(os.pread, opened, 999, 0), attempt(os.readlink, folder + "/exe"),
+          attempt(lambda: os.open("comm", os.O_RDONLY, dir_fd=open_folder)) in ("ENOENT", "ESRCH"))
+
+
+def probe_names_of_processes():
+    def rename(title):
+        """Overwrites the arguments, as setproctitle() does."""
+        call("prctl", 15, b"a) (name of twenty")
+        ctypes.memmove(first_argument, title, len(title))
+        threading.Thread(target=time.sleep, args=(99,)).start()
+        time.sleep(99)
+
+    size = len(contents("/proc/self/cmdline"))
+    first_argument = ctypes.c_long.in_dll(libc, "program_invocation_name").value
+    for title in b"short".ljust(size, b"\0"), b"x" * (size + 2) + b"\0":
+        child = in_child(lambda: rename(title))
+        print(await_state(child, "S", "a) (name of twe"),
+              contents(f"/proc/{child}/cmdline") == title)
+        os.kill(child, signal.SIGKILL)
+        os.wait()
+
+    # A process has the name of the script or of the link that was executed.
+    with open("a-script-with-a-long-name", "w") as script:
+        script.write("#!/bin/sh\nread -r line\n")
+    os.chmod(script.name, 0o755)
+    reading, _ = os.pipe()
+    for command, name in (["./" + script.name, "x"], script.name[:15]), (["/bin/sh", "-s"], "sh"):
+        child = in_child(lambda: (os.dup2(reading, 0), os.execv(command[0], command)))
+        print(await_state(child, "S", name), contents(f"/proc/{child}/cmdline"),
+              os.readlink(f"/proc/{child}/exe") == os.path.realpath("/bin/sh"))
+        os.kill(child, signal.SIGKILL)
+        os.wait()
+
+
+def probe_list_of_processes():
+    def spin():
+        while True:
+            os.write(writing, b"")
+
+    def start_threads():
+        for _ in range(2):
+            threading.Thread(target=time.sleep, args=(99,)).start()
+        os.write(writing, b"!")
+        time.sleep(99)
+
+    reading, writing = os.pipe()
+    children = [in_child(lambda: time.sleep(99)) for _ in range(6)]
+    children += in_child(start_threads), in_child(spin)
+    print(os.read(reading, 1), await_state(children[-2], "S"), await_state(children[-1], "R"))
+    describe(children[-2])
+    os.kill(children.pop(), signal.SIGKILL)
+    os.wait()
+    folders = [each for each in os.scandir("/proc") if each.name.isdigit()]
+    ids = [int(each.name) for each in folders]
+    print(ids == sorted(ids), {1, os.getpid(), *children} <= set(ids),
+          all(each.is_dir() for each in folders), [stat_of(1)[number] for number in (1, 4)],
+          attempt(os.kill, 1, 0) in (None, "EPERM"),
+          [os.path.exists(f"/proc/{name}") for name in ("0", "01", "999999999", "1x")],
+          os.readlink(f"/proc/{os.getpid()}/exe") == os.path.realpath(sys.executable))
+    for child in children:
+        os.kill(child, signal.SIGKILL)
+
+
 def probe_capabilities():
     header, sets = (ctypes.c_int * 2)(), (ctypes.c_int * 6)(1, 1)
     print(call("capget", header, 0), header[0], call("capset", header, bytes(24)))

@@ -10,7 +10,7 @@ import pytest
 import linux_probes
 import simulator
 from notes import notes_in, require_note
-from python_server import PYTHON, ServerCase, server, store
+from python_server import PYTHON, ServerCase, server, shell, store
 
 pytestmark = pytest.mark.area
 
@@ -50,6 +50,9 @@ class Probes(ServerCase):
 
     def test_the_description_of_the_machine(self):
         self.compare("interfaces", "machine", "capabilities")
+
+    def test_the_folders_of_processes(self):
+        self.compare("life_of_a_process", "names_of_processes", "list_of_processes")
 
     def test_memory(self):
         self.compare("shared_memory", "low_memory")
@@ -195,6 +198,37 @@ print(event[2])"""
         self.assertEqual(said.split()[:5], ["0", "0", "2", "5", "5"])
         said = self.logs(group, faults=[{"at": "500ms", "write_error": 1}])
         self.assertEqual(said.split()[-1], "-5")
+
+
+class Processes(ServerCase):
+    def test_a_node_lists_init_and_its_own_processes(self):
+        lists = shell("sleep 99 &", "sleep 1", "cd /proc", "echo 1 $$ $!", "echo [0-9]*")
+        self.logs(lists, shell(*["sleep 99 &"] * 5))
+        _, started, listed = self.log(1).splitlines()
+        self.assertEqual(sorted(listed.split()), sorted(started.split()))
+
+    def test_a_start_time_agrees_with_the_wall_clock_after_a_restart_and_a_jump(self):
+        """Patroni takes a process for its PostgreSQL only if these differ by at most 3 s."""
+        compares = """from linux_probes import contents, stat_of; time.sleep(5)
+boot = int(contents('/proc/stat').split(b'btime')[1].split()[0])
+print(time.time() - boot - int(stat_of('self')[22]) / 100)"""
+        group = server(compares, files={"linux_probes.py": PROBES.read_text().splitlines()})
+        said = self.logs(group, faults=[{"at": "10s", "crash": 1, "for": "10s"},
+                                        {"at": "22s", "clock_jump": {"nodes": 1, "by": "60s"}}])
+        self.assertEqual(list(map(float, said.split())), [pytest.approx(5, abs=1.1)] * 2)
+
+    @pytest.mark.needs_tool("pkill", "--servers")
+    def test_ps_and_pkill_find_a_process(self):
+        said = self.logs(shell("sleep 99 &", "sleep 1", "echo $! $$ S sleep 99",
+                               "ps -C sleep -o pid=,ppid=,state=,args=",
+                               "pkill -x sleep", "wait $! 2>/dev/null", "echo $?"))
+        _, expected, shown, status = map(str.split, said.splitlines())
+        self.assertEqual([shown, status], [expected, ["143"]])
+        self.assertEqual(notes_in(self.summary(), "unknown_system_call"), [])
+
+    def test_a_missing_file_of_another_process_gets_a_note(self):
+        self.logs(shell("ls /proc/$$/task"))
+        require_note(self.summary(), "unknown_system_call", "task")
 
 
 class Notes(ServerCase):

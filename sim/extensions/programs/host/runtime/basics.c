@@ -40,6 +40,11 @@ bool starts_with(const char* text, const char* start) {
   return *start == 0;
 }
 
+bool lies_in(const char* path, const char* folder) {
+  const size_t length = length_of(folder);
+  return starts_with(path, folder) && (path[length] == 0 || path[length] == '/');
+}
+
 size_t total_of(const struct iovec* parts, int count) {
   size_t total = 0;
   for (int i = 0; i < count; ++i) total += parts[i].iov_len;

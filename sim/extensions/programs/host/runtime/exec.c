@@ -21,6 +21,7 @@ enum { longest_first_line = 256, max_interpreters = 4 };
 
 // A copy of the command to run, which outlasts the memory of the old program.
 static struct {
+  const char* name;  // The caller has given this path, which may be that of a script or a link.
   Path file;
   char** arguments;
   char** environment;
@@ -124,6 +125,7 @@ static long read_head(const char* name, char head[longest_first_line]) {
 // Fills `command`, and follows "#!" lines to an executable. An error leaves the caller unharmed.
 static long prepare_command(const char* name, char** arguments, char** environment) {
   copy_command(arguments, environment);
+  command.name = keep(name);
   for (int depth = 0;; ++depth) {
     char head[longest_first_line];
     const long error = read_head(name, head);
@@ -138,6 +140,7 @@ static long prepare_command(const char* name, char** arguments, char** environme
 // Returns the first instruction.
 static long load_command(void) {
   set_program(&command.file);
+  name_program(command.name);
   return load_program(visible_file(&command.file), command.arguments, command.environment);
 }
 
@@ -174,6 +177,7 @@ __attribute__((used)) void start_host(long* stack) {
   uint64_t seed = simulator.seed;
   start_machine(next_random(&seed));
   start_processes();
+  start_process_files();
   start_shared_memory();
   start_inotify();
   start_timerfd();

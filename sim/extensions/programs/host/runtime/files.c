@@ -51,7 +51,8 @@ long refuse_change(const Path* path) {
 
 // --- The kinds of files --------------------------------------------------------------------------
 
-const Kind project_file = {.begin_sync = sync_nothing, .is_file = true};
+// A project file lies beside the program or in memory. Its times are hidden.
+static const Kind project_file = {.begin_sync = sync_nothing, .is_file = true};
 static const Kind shared_file = {.begin_sync = sync_nothing, .is_file = true};
 
 static long read_entropy_at(int descriptor, struct iovec room, long offset) {
@@ -202,7 +203,7 @@ long do_openat(int directory_descriptor, const char* name, int flags, int mode) 
   if (sdk_file != -ENOENT) return sdk_file;
   if (starts_with(path.guest.chars, "/proc/") || starts_with(path.guest.chars, "/sys/")) {
     if (flags & (O_ACCMODE | O_CREAT | O_TRUNC)) return -EACCES;
-    const long file = open_process_file(path.guest.chars, flags);
+    const long file = open_process_file(&path, flags);
     if (file != -ENOENT) return file;
   }
   if (starts_with(path.guest.chars, "/dev/") && path.shared.size > 0)
@@ -240,14 +241,16 @@ long do_memfd_create(void) { return adopt(pass_to_kernel(), &project_file); }
 // --- Looking -------------------------------------------------------------------------------------
 
 long do_readlinkat(int directory_descriptor, const char* name, char* target, size_t room) {
+  Text link;
+  long error = resolve_process_link(directory_descriptor, name, &link);
+  if (error == 0) {
+    const size_t size = least_of(link.size, room);
+    memcpy(target, link.chars, size);
+    return size;
+  }
   Path path;
-  const long error = resolve(directory_descriptor, name, &path);
-  if (error != 0) return error;
-  if (compare(name, "/proc/self/exe") != 0)
-    return KERNEL(readlink, visible_file(&path), target, room);
-  const size_t size = guest_program.size < room ? guest_program.size : room;
-  memcpy(target, guest_program.chars, size);
-  return size;
+  error = resolve(directory_descriptor, name, &path);
+  return error != 0 ? error : KERNEL(readlink, visible_file(&path), target, room);
 }
 
 long do_readlink(const char* name, char* target, size_t room) {
@@ -275,6 +278,7 @@ long do_statfs(long file, struct statfs* status) {
 static long resolve_own(int directory_descriptor, const char* name, Path* path) {
   const long error = resolve(directory_descriptor, name, path);
   if (error != 0) return error;
+  if (lies_in(path->guest.chars, "/proc") && own_type(path) != 0) return -EACCES;
   return shared_type(path) != 0 ? refuse_change(path) : own_type(path) == 0 ? -ENOENT : 0;
 }
 

@@ -39,6 +39,8 @@ void* memset(void* to, int byte, size_t size);
 size_t length_of(const char* text);
 int compare(const char* a, const char* b);
 bool starts_with(const char* text, const char* start);
+// Whether the path is this folder, or lies below it.
+bool lies_in(const char* path, const char* folder);
 static inline size_t least_of(size_t a, size_t b) { return a < b ? a : b; }
 size_t total_of(const struct iovec* parts, int count);
 // Returns -1 unless the text is one to nine digits.
@@ -168,6 +170,18 @@ typedef struct {
   long value;   // This is the status for SIGCHLD, and the sigval of a timer.
 } SignalCause;
 
+// What /proc tells about the place of a process among the others.
+typedef struct {
+  int id;    // This is 0 if there is no such process.
+  int slot;  // This lies below max_processes.
+  int parent, group, session;
+  bool is_zombie;
+  int status;  // A zombie has ended with this status, as wait() gives it.
+  Nanoseconds started_at;
+} ProcessEntry;
+// A node's first process is a child of this one, which adopts orphans too. It never runs.
+enum { init_id = 1 };
+
 // The memory that all processes of a server have in common. The simulator has no access to it.
 typedef struct __attribute__((aligned(page_size))) {
   // The rest of the simulator's last answer.
@@ -181,6 +195,9 @@ typedef struct __attribute__((aligned(page_size))) {
 extern Shared shared;
 extern bool has_made_call;  // since this process got its turn
 void start_processes(void);
+// A process has an entry until it is reaped. Init has none.
+ProcessEntry entry_of_process(int id);
+ProcessEntry entry_in_slot(int slot);
 // Makes an object the same in all processes of a server. REQUIRES that it fills whole pages and is
 // still zero, and that there has been no fork.
 void share_among_processes(void* object, size_t size);
@@ -292,8 +309,9 @@ long fill_random(char* bytes, size_t size);
 // The limits of a command's arguments and environment together, in bytes.
 enum { room_for_texts = 1 << 18, room_for_pointers = 1 << 15 };
 #define FIRST_STACK_POINTER ((long*)(STACK_TOP - room_for_texts - room_for_pointers))
-// The texts of the arguments on the guest's stack, each with a zero byte at its end.
-extern struct iovec guest_arguments;
+// The texts of the arguments on the guest's stack, and those of the environment, which follow them.
+// Each has a zero byte at its end.
+extern struct iovec guest_arguments, guest_environment;
 // Takes the auxiliary vector that the kernel has given to the host.
 void start_loader(const void* auxiliary);
 // Maps the executable at a real path, and fills the stack. Returns the first instruction.
@@ -359,6 +377,7 @@ typedef struct {
   bool has_datagrams;
   bool is_nested;           // Another epoll has watched this one.
   uint64_t signals;         // A signalfd reads these.
+  int process;              // A file of /proc describes this process, or none if this is 0.
   long inode;               // of a private file or folder; 0 for anything else
   Nanoseconds timeouts[2];  // SO_RCVTIMEO and SO_SNDTIMEO
   char path[max_path];      // of a directory
@@ -428,8 +447,6 @@ typedef struct {
   bool is_in_project;
 } Path;
 
-// A file beside the program or in memory. Its times are hidden.
-extern const Kind project_file;
 // A private file lies on the node's disk. A shared file is one of the machine's.
 bool is_private_file(int descriptor);
 bool is_shared_file(int descriptor);
@@ -452,6 +469,8 @@ void start_paths(const char* private_folder);
 // Sets guest_program, which /proc/self/exe leads to.
 void set_program(const Path* path);
 long resolve(int directory, const char* name, Path* path);
+// Like read_process_link(), for a path that ends with the link.
+long resolve_process_link(int directory, const char* name, Text* target);
 // The descriptor that a path such as /dev/stdout or /dev/fd/63 stands for, or -1.
 int descriptor_named(const Path* path);
 // Both return the type of the file (S_IFREG, ...), or 0 if there is none.
@@ -495,9 +514,25 @@ long sync_file(int descriptor, long result);
 
 // --- process_files.c -----------------------------------------------------------------------------
 
+void start_process_files(void);
+// Takes the path that was given to exec, whose last name the process gets.
+void name_program(const char* path);
+// A process cannot read the memory of another. So each one writes down its name, its state and its
+// texts before another gets the turn. A parent does that for its new child.
+void publish_process(int slot);
+void publish_child(int slot);
+// Takes an absolute path. If it lies in the folder of a process that exists, this returns the id,
+// and sets `rest` to what follows the folder, as in "/stat". Otherwise it returns 0.
+int process_in_path(const char* path, const char** rest);
+// Serves the links `exe` and `cwd`. Returns -EINVAL if the path leads through neither. Otherwise it
+// sets `target`, and `rest` to what follows the link, or returns the error of the link.
+long read_process_link(const char* path, Text* target, const char** rest);
+// Takes the results of process_in_path() for another process. Tells the simulator if the path leads
+// to a file that Linux has and the host lacks.
+void note_if_not_simulated(int id, const char* rest);
 // Opens a file of /proc whose text depends on the process or the time. Returns -ENOENT for any
 // other path.
-long open_process_file(const char* path, int flags);
+long open_process_file(const Path* path, int flags);
 
 // --- attributes.c --------------------------------------------------------------------------------
 

@@ -1,11 +1,20 @@
 // Lists a folder: the private and the machine's files together, sorted by name. The kernel's own
 // order depends on the file system and its history.
+#include <dirent.h>
+
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
 static char buffer[1 << 23];
 static size_t buffer_size;
 static Entry* entries[sizeof buffer / sizeof(Entry)];
 static int entry_count;
+static bool lists_processes;
+
+// Linux lists the processes in the order of their ids, so in /proc a shorter name comes first.
+static int compare_names(const char* a, const char* b) {
+  const int difference = lists_processes ? (int)length_of(a) - (int)length_of(b) : 0;
+  return difference != 0 ? difference : compare(a, b);
+}
 
 // Adds the entries whose names come after `last`.
 static void read_folder(const char* path, const char* last) {
@@ -20,7 +29,7 @@ static void read_folder(const char* path, const char* last) {
   while (next < buffer_size) {
     Entry* const entry = (Entry*)(buffer + next);
     next += entry->size;
-    if (compare(entry->name, last) > 0) entries[entry_count++] = entry;
+    if (compare_names(entry->name, last) > 0) entries[entry_count++] = entry;
   }
 }
 
@@ -32,10 +41,23 @@ static void read_shared_folder(const Path* path, const char* last) {
   }
 }
 
-static void add_python_module(void) {
+static void add_entry(const char* name, uint8_t type) {
+  const size_t length = length_of(name);
   Entry* const entry = entries[entry_count++] = (Entry*)(buffer + buffer_size);
-  *entry = (Entry){.size = 2 * sizeof *entry};
-  memcpy(entry->name, python_module, sizeof python_module);
+  *entry =
+      (Entry){.size = (sizeof *entry + length + _Alignof(Entry)) & -_Alignof(Entry), .type = type};
+  memcpy(entry->name, name, length + 1);
+  buffer_size += entry->size;
+}
+
+static void add_processes(const char* last) {
+  for (int slot = 0; slot < max_processes; ++slot) {
+    const int id = entry_in_slot(slot).id;
+    if (id == 0) continue;
+    Text name = {0};
+    append_number(&name, id);
+    if (compare_names(name.chars, last) > 0) add_entry(name.chars, DT_DIR);
+  }
 }
 
 // Shell sort.
@@ -45,7 +67,8 @@ static void sort_entries(void) {
     for (int i = gap; i < entry_count; ++i) {
       Entry* const entry = entries[i];
       int place = i;
-      for (; place >= gap && compare(entries[place - gap]->name, entry->name) > 0; place -= gap) {
+      for (; place >= gap && compare_names(entries[place - gap]->name, entry->name) > 0;
+           place -= gap) {
         entries[place] = entries[place - gap];
       }
       entries[place] = entry;
@@ -60,9 +83,11 @@ long do_getdents64(int descriptor, char* out, unsigned room) {
   char* const last = descriptors[descriptor].listed;
   buffer_size = 0;
   entry_count = 0;
+  lists_processes = compare(path.guest.chars, "/proc") == 0;
+  if (lists_processes) add_processes(last);
   if (own_type(&path) == S_IFDIR) read_folder(path.own.chars, last);
   if (compare(path.guest.chars, BALLAST_PYTHON_DIRECTORY) == 0) {
-    add_python_module();
+    add_entry(python_module, DT_UNKNOWN);
   } else if (compare(path.guest.chars, "/tmp") != 0 &&  // which is in flux
              compare(path.guest.chars, BALLAST_SDK_DIRECTORY) != 0) {
     read_shared_folder(&path, last);

@@ -98,7 +98,7 @@ static long own_auxiliary_value(uint64_t type) {
 // The top of the guest's stack has a fixed size, so that no address depends on the arguments.
 static char* next_text;
 static long* next_word;
-struct iovec guest_arguments;
+struct iovec guest_arguments, guest_environment;
 
 static long keep_text(const char* text) {
   const size_t size = length_of(text) + 1;
@@ -113,9 +113,12 @@ static void push(long word) {
   *next_word++ = word;
 }
 
-static void push_texts(char** texts) {
+// Returns the place of the texts.
+static struct iovec push_texts(char** texts) {
+  char* const start = next_text;
   for (; *texts != NULL; ++texts) push(keep_text(*texts));
   push(0);
+  return (struct iovec){start, next_text - start};
 }
 
 long load_program(const char* path, char** arguments, char** environment) {
@@ -149,10 +152,8 @@ long load_program(const char* path, char** arguments, char** environment) {
   long count = 0;
   while (arguments[count] != NULL) ++count;
   push(count);
-  char* const first_argument = next_text;
-  push_texts(arguments);
-  guest_arguments = (struct iovec){first_argument, next_text - first_argument};
-  push_texts(environment);
+  guest_arguments = push_texts(arguments);
+  guest_environment = push_texts(environment);
   for (int i = 0; i < COUNT(auxiliary); ++i) {
     push(auxiliary[i][0]);
     push(auxiliary[i][1]);

@@ -33,11 +33,6 @@ static void append_names(Text* path, const char* names) {
   }
 }
 
-static bool lies_in(const char* path, const char* folder) {
-  const size_t length = length_of(folder);
-  return starts_with(path, folder) && (path[length] == 0 || path[length] == '/');
-}
-
 static bool has_name(const char* path, const char* slash_and_name) {
   while (*path != 0 && !lies_in(path, slash_and_name)) ++path;
   return *path != 0;
@@ -46,9 +41,9 @@ static bool has_name(const char* path, const char* slash_and_name) {
 // These folders describe the real machine and its load. A server has files of its own in their
 // place; see servers/machine_files.h.
 static bool is_hidden(const char* path) {
-  static const char* const shown[] = {
-      "/dev/null",   "/dev/zero",   "/dev/random",        "/dev/urandom",  "/dev/stdin",
-      "/dev/stdout", "/dev/stderr", "/proc/self/environ", "/proc/self/fd", "/proc/self/fd/101"};
+  static const char* const shown[] = {"/dev/null",    "/dev/zero",     "/dev/random",
+                                      "/dev/urandom", "/dev/stdin",    "/dev/stdout",
+                                      "/dev/stderr",  "/proc/self/fd", "/proc/self/fd/101"};
   for (int i = 0; i < COUNT(shown); ++i) {
     if (compare(path, shown[i]) == 0) return false;
   }
@@ -87,42 +82,63 @@ static bool may_see(const Path* path, enum Look why) {
   return simulator.result != 0;
 }
 
-// Turns /proc/PID of this process into /proc/self. Another process of the node has an empty folder,
-// like that of init.
-static void replace_pid(Text* path) {
-  if (!starts_with(path->chars, "/proc/")) return;
-  const char* rest = path->chars + length_of("/proc/");
-  Text name = {0};
-  for (; *rest != 0 && *rest != '/'; ++rest) append(&name, (char[]){*rest, 0});
-  const int id = parse_number(name.chars);
-  if (id <= 0 || do_getpgid(id) < 0) return;
-  if (id != guest_pid && *rest != 0) {
-    lacks("the files in /proc of another process", ENOENT);
-    return;
-  }
-  Text replaced = {0};
-  append(&replaced, id == guest_pid ? "/proc/self" : "/proc/1");
-  append(&replaced, rest);
-  *path = replaced;
-}
-
-static long translate(int directory_descriptor, const char* name, Path* path) {
+// Makes `path` absolute and without . and .., and turns /proc/PID of this process into /proc/self.
+static long normalize(int directory_descriptor, const char* name, Text* path) {
   if (name == NULL) return -EFAULT;
   if (name[0] == 0) return -ENOENT;
-  clear(&path->guest);
-  clear(&path->shared);
-  clear(&path->own);
+  clear(path);
   if (name[0] != '/') {
     const char* const start = directory_descriptor == AT_FDCWD
                                   ? guest_directory.chars
                                   : path_of_directory(directory_descriptor);
     if (start == NULL) return -ENOTDIR;
-    append_names(&path->guest, start);
+    append_names(path, start);
   }
-  append_names(&path->guest, name);
-  replace_pid(&path->guest);
-  if (compare(path->guest.chars, "/proc/self/exe") == 0)
-    return translate(AT_FDCWD, guest_program.chars, path);
+  append_names(path, name);
+  const char* rest;
+  if (process_in_path(path->chars, &rest) == guest_pid) {
+    Text replaced = {0};
+    append(&replaced, "/proc/self");
+    append(&replaced, rest);
+    *path = replaced;
+  }
+  return 0;
+}
+
+long resolve_process_link(int directory_descriptor, const char* name, Text* target) {
+  Text path;
+  const char* rest = "";
+  long error = normalize(directory_descriptor, name, &path);
+  if (error == 0) error = read_process_link(path.chars, target, &rest);
+  return *rest != 0 ? -EINVAL : error;
+}
+
+// The node has empty files for init in /proc/1. They stand for those of every other process too, so
+// that only opening them needs a special case.
+static void find_own_file(Path* path) {
+  const char* rest;
+  const int process = process_in_path(path->guest.chars, &rest);
+  const bool is_of_another = process != 0 && process != guest_pid;
+  append(&path->own, private_folder.chars);
+  append(&path->own, is_of_another ? "/proc/1" : path->guest.chars);
+  if (!is_of_another) return;
+  append(&path->own, rest);
+  note_if_not_simulated(process, rest);
+}
+
+static long translate(int directory_descriptor, const char* name, Path* path) {
+  long error = normalize(directory_descriptor, name, &path->guest);
+  if (error != 0) return error;
+  clear(&path->shared);
+  clear(&path->own);
+  Text target;
+  const char* rest;
+  error = read_process_link(path->guest.chars, &target, &rest);
+  if (error == 0) {
+    append(&target, rest);
+    return translate(AT_FDCWD, target.chars, path);
+  }
+  if (error != -EINVAL) return error;
   // /var/run is a symbolic link to /run, and a node can have no such links.
   if (simulator.is_confined && lies_in(path->guest.chars, "/var/run")) {
     const Text written = path->guest;
@@ -137,8 +153,7 @@ static long translate(int directory_descriptor, const char* name, Path* path) {
     const bool is_as_written = name[0] == '/' && !lies_in(path->guest.chars, "/proc");
     append(&path->shared, is_as_written ? name : path->guest.chars);
   }
-  append(&path->own, private_folder.chars);
-  append(&path->own, path->guest.chars);
+  find_own_file(path);
   return path->own.is_cut || path->shared.is_cut ? -ENAMETOOLONG : 0;
 }
 

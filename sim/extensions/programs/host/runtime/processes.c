@@ -16,6 +16,7 @@ typedef struct {
   bool is_alive;
   bool is_detached;  // See runner_detach.
   int status;
+  Nanoseconds started_at;
   int parent_thread, parent_death_signal;
   int has_turn;  // a futex
   // While it waits for its turn:
@@ -49,25 +50,50 @@ void share_among_processes(void* object, size_t size) {
 void start_processes(void) {
   share_among_processes(&shared, sizeof shared);
   share_among_processes(&family, sizeof family);
-  first[family.count++] =
-      (Process){.id = guest_pid, .group = guest_pid, .session = guest_pid, .is_alive = true};
+  first[family.count++] = (Process){.id = guest_pid,
+                                    .group = guest_pid,
+                                    .session = guest_pid,
+                                    .is_alive = true,
+                                    .started_at = now};
 }
+
+// Init reaps an orphan at once.
+static bool exists(const Process* process) { return process->is_alive || process->parent != 0; }
 
 // Returns null if there is no such process. The id 0 stands for the caller.
 static Process* find_process(int id) {
   if (id == 0) return self;
   for (Process* each = first; each < first + family.count; ++each) {
-    if (each->id == id && (each->is_alive || each->parent != 0)) return each;
+    if (each->id == id && exists(each)) return each;
   }
   return NULL;
 }
+
+static int parent_of(const Process* process) {
+  return process->parent == 0 ? init_id : process->parent;
+}
+
+static ProcessEntry entry_of(const Process* process) {
+  if (process == NULL || !exists(process)) return (ProcessEntry){0};
+  return (ProcessEntry){.id = process->id,
+                        .slot = (int)(process - first),
+                        .parent = parent_of(process),
+                        .group = process->group,
+                        .session = process->session,
+                        .is_zombie = !process->is_alive,
+                        .status = process->is_alive ? 0 : process->status,
+                        .started_at = process->started_at};
+}
+
+ProcessEntry entry_of_process(int id) { return entry_of(id > 0 ? find_process(id) : NULL); }
+ProcessEntry entry_in_slot(int slot) { return entry_of(first + slot); }
 
 // --- Turns ---------------------------------------------------------------------------------------
 
 // Every process gets the signal, as under systemd, so it also reaches a server behind a script.
 static void terminate_family(void) {
   family.is_terminated = true;
-  const SignalCause from_init = {SI_USER, 1, 0};
+  const SignalCause from_init = {SI_USER, init_id, 0};
   if (family.forks == 0) return send_signal_for(from_init, NULL, SIGTERM);
   for (Process* each = first; each < first + family.count; ++each) {
     if (each->is_alive) signal_process(each->id, SIGTERM, from_init);
@@ -100,6 +126,7 @@ static Process* next_process(void) {
 
 static void give_turn(Process* next) {
   flush_output();
+  publish_process((int)(self - first));
   family.answer = simulator;
   family.time = now;
   __atomic_store_n(&next->has_turn, 1, __ATOMIC_RELEASE);
@@ -219,7 +246,9 @@ long fork_guest(long flags, long stack, int* child_id) {
                      .holds_parent = flags & CLONE_VFORK,
                      .is_alive = true,
                      .is_detached = self->is_detached,
+                     .started_at = now,
                      .deadline = now};
+  publish_child((int)(child - first));
   for (int each = 0; each < descriptor_count; ++each) hold(each);
   inherit_segments();
   flush_output();
@@ -308,7 +337,7 @@ int end_process(int status) {
 
 // --- Groups and signals --------------------------------------------------------------------------
 
-long do_getppid(void) { return self->parent == 0 ? 1 : self->parent; }
+long do_getppid(void) { return parent_of(self); }
 long do_getpgrp(void) { return self->group; }
 long do_getpgid(int id) { return find_process(id) == NULL ? -ESRCH : find_process(id)->group; }
 long do_getsid(int id) { return find_process(id) == NULL ? -ESRCH : find_process(id)->session; }
@@ -322,6 +351,7 @@ long do_setpgid(int id, int group) {
 }
 
 long signal_process(int id, int signal, SignalCause cause) {
+  if (id == init_id) return -EPERM;  // It belongs to root.
   Process* const process = find_process(id);
   if (id == 0 || process == NULL) return -ESRCH;
   const uint64_t bit = signal == 0 ? 0 : (uint64_t)1 << (signal - 1);
@@ -360,10 +390,10 @@ static bool is_awaited(const Process* process, int id) {
 }
 
 long do_wait4(int id, int* status, int options, struct rusage* usage) {
-  bool exists = false;
+  bool has_child = false;
   for (Process* each = first; each < first + family.count; ++each) {
     if (!is_awaited(each, id)) continue;
-    exists = true;
+    has_child = true;
     if (each->is_alive) continue;
     if (status != NULL) *status = each->status;
     if (usage != NULL) *usage = (struct rusage){0};
@@ -371,7 +401,7 @@ long do_wait4(int id, int* status, int options, struct rusage* usage) {
     if ((options & WNOWAIT) == 0) *each = (Process){0};
     return id;
   }
-  if (!exists) return -ECHILD;
+  if (!has_child) return -ECHILD;
   return options & WNOHANG ? 0 : poll_for(never, 0);
 }
 
