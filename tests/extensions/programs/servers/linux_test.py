@@ -15,6 +15,7 @@ from python_server import PYTHON, ServerCase, server, shell, store
 pytestmark = pytest.mark.area
 
 PROBES = pathlib.Path(linux_probes.__file__).resolve()
+WITH_PROBES = {"linux_probes.py": PROBES.read_text().splitlines()}
 UDP = "u = socket(AF_INET, SOCK_DGRAM)\n"
 RECEIVER = UDP + "u.bind(('', 53))\nwhile True: print(u.recv(9).hex())"
 ECHO = UDP + "u.bind(('', 53))\nwhile True: u.sendto(*u.recvfrom(9))"
@@ -175,7 +176,7 @@ print(); os.sync()"""
         ticks = """from linux_probes import expirations, new_timer, set_timer
 timer, start = new_timer(), time.monotonic(); set_timer(timer, 2, 1)
 for _ in range(4): print(expirations(timer), round((time.monotonic() - start) * 1000))"""
-        group = server(ticks, files={"linux_probes.py": PROBES.read_text().splitlines()})
+        group = server(ticks, files=WITH_PROBES)
         said = self.logs(group, faults=[{"at": "3500ms", "pause": 1, "for": "3s"}])
         counts, times = zip(*(map(int, line.split()) for line in said.splitlines()))
         self.assertEqual(counts, (1, 1, 3, 1))
@@ -191,8 +192,7 @@ for arguments in ('io_submit', context, 1, (ctypes.c_char_p * 1)(order)), (
         'io_getevents', context, 1, 1, event, 0):
     call(*arguments); print(round(time.monotonic() - begun))
 print(event[2])"""
-        group = server(writes, handles_write_errors=True,
-                       files={"linux_probes.py": PROBES.read_text().splitlines()})
+        group = server(writes, handles_write_errors=True, files=WITH_PROBES)
         said = self.logs(group, disk={"flush": "2s"},
                          faults=[{"at": "4s", "crash": 1, "for": "1s"}])
         self.assertEqual(said.split()[:5], ["0", "0", "2", "5", "5"])
@@ -212,10 +212,21 @@ class Processes(ServerCase):
         compares = """from linux_probes import contents, stat_of; time.sleep(5)
 boot = int(contents('/proc/stat').split(b'btime')[1].split()[0])
 print(time.time() - boot - int(stat_of('self')[22]) / 100)"""
-        group = server(compares, files={"linux_probes.py": PROBES.read_text().splitlines()})
+        group = server(compares, files=WITH_PROBES)
         said = self.logs(group, faults=[{"at": "10s", "crash": 1, "for": "10s"},
                                         {"at": "22s", "clock_jump": {"nodes": 1, "by": "60s"}}])
         self.assertEqual(list(map(float, said.split())), [pytest.approx(5, abs=1.1)] * 2)
+
+    def test_a_loop_that_watches_a_process_lets_it_run(self):
+        for condition in ("os.path.exists(f'/proc/{child}')", "str(child) in os.listdir('/proc')",
+                          "attempt(os.pread, opened, 999, 0) != 'ESRCH'"):
+            watches = f"""import signal; from linux_probes import attempt, in_child
+signal.signal(signal.SIGCHLD, signal.SIG_IGN); child = in_child(lambda: time.sleep(0.001))
+opened = os.open('/proc/%d/stat' % child, os.O_RDONLY)
+while {condition}: pass
+print('gone')"""
+            group = server(watches, files=WITH_PROBES)
+            self.assertEqual(self.logs(group), "gone", condition)
 
     @pytest.mark.needs_tool("pkill", "--servers")
     def test_ps_and_pkill_find_a_process(self):

@@ -218,6 +218,10 @@ static bool uses_own_file(long number, const greg_t* registers) {
   }
 }
 
+static bool is_switch_allowed;  // after the current call
+
+void allow_switch(void) { is_switch_allowed = true; }
+
 static void on_call(int signal, siginfo_t* info, ucontext_t* context) {
   const long number = info->si_syscall;
   note_progress(context);
@@ -228,11 +232,11 @@ static void on_call(int signal, siginfo_t* info, ucontext_t* context) {
   current->time_left = NULL;
   current->written = 0;
   if (uses_own_file(number, current->registers)) switch_process_before_call();
-  const bool switching =
+  is_switch_allowed =
       may_switch(call_numbered(number)->treatment, (int)current->registers[REG_RDI]);
   const long result = perform_call();
   current->registers[REG_RAX] = result;
-  resume(context, switching || current->state != runnable ? schedule() : current);
+  resume(context, is_switch_allowed || current->state != runnable ? schedule() : current);
 }
 
 // --- The trap ------------------------------------------------------------------------------------

@@ -608,4 +608,7 @@ extern ucontext_t* call_context;  // of the call that is being handled
 void trap_system_calls(void);
 // Runs the current thread's call from its registers.
 long perform_call(void);
+// Lets the current call take time and end in a switch, even if it is a quiet one. A look at another
+// process must do so, or a loop that waits for that process would never let it run.
+void allow_switch(void);
 const char* name_of_call(long number);

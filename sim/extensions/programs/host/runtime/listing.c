@@ -51,6 +51,7 @@ static void add_entry(const char* name, uint8_t type) {
 }
 
 static void add_processes(const char* last) {
+  allow_switch();
   for (int slot = 0; slot < max_processes; ++slot) {
     const int id = entry_in_slot(slot).id;
     if (id == 0) continue;

@@ -94,7 +94,9 @@ int process_in_path(const char* path, const char** rest) {
     append(&name, (char[]){**rest, 0});
   if (compare(name.chars, "self") == 0) return guest_pid;
   const int id = parse_number(name.chars);
-  return name.chars[0] != '0' && exists(id) ? id : 0;
+  if (name.chars[0] == '0' || !exists(id)) return 0;
+  if (id != guest_pid) allow_switch();
+  return id;
 }
 
 // All that the files of a process show.
@@ -120,7 +122,7 @@ static Description describe_init(void) {
 static Description describe(int id) {
   if (id == init_id) return describe_init();
   const ProcessEntry entry = entry_of_process(id);
-  if (id == guest_pid) publish_process(entry.slot);
+  id == guest_pid ? publish_process(entry.slot) : allow_switch();
   Snapshot* const snapshot = &snapshots.in_slot[entry.slot];
   Description process = {.entry = entry,
                          .name = snapshot->name,
