@@ -336,6 +336,13 @@ def servers(night, job):
     pytest(job, night.ballast, "extensions/programs/servers/products_test.py")
 
 
+@step(3 * MINUTE)
+def patroni(night, job):
+    """the real Patroni must fail over, with etcd, PostgreSQL and HAProxy"""
+    install(job, "--servers")
+    pytest(job, night.ballast, "extensions/programs/servers/patroni_test.py")
+
+
 @step(45 * MINUTE)
 def includes(night, job):
     """each file must compile alone"""
