@@ -4,7 +4,7 @@
 // of registers, and the seed picks the thread to which it returns.
 //
 // The host has no C library, because the thread register belongs to the guest. calls.c lists every
-// system call; each other file holds one idea. See sim/decisions/0017-host.md.
+// system call; each other file holds one idea. See ../README.md.
 #pragma once
 
 #include <errno.h>
