@@ -134,6 +134,10 @@ std::vector<std::string> problems_of(Scenario& scenario, const NodeGroup& group)
       problems.emplace_back(
           " gets only the bytes that its client sends; remove workload.value_size, and see "
           "client.max_value_size");
+    if (spec->handles_corruption && group.count < 3)
+      scenario.notes.push_back(
+          no_effect_note(formatted("nodes.{}.handles_corruption", group.name),
+                         "sweeps damage only a minority, which needs three nodes"));
     if (spec->client && !is_asked)
       scenario.notes.push_back(
           no_effect_note(formatted("nodes.{}.client", group.name), "no workload asks this group"));
