@@ -18,11 +18,16 @@ class FrontPage(unittest.TestCase):
         counts = [sum(row[0].startswith(f"`{version.split()[0]}_")
                       and row[heads.index(version)].startswith("**") for row in rows)
                   for version in ("libraft 0.15", "etcd 3.4", "hashicorp 1.1.2")]
-        self.assertIn(f"[{sum(counts)} bugs in real Raft libraries](results/external.md)", README)
-        self.assertIn("{} in canonical/raft, {} in etcd's raft and {} in hashicorp/raft"
-                      .format(*counts), README)
-        issue = re.search(r"the stale read (\d+)", README)[1]
-        self.assertIn(f"/{issue}): a stale read", results("external"))
+        swept = len(re.findall(r"(?m)^### .*\(swept\)$", results("external")))
+        self.assertIn(f"{swept} bugs in Debian's versions of three Raft libraries", README)
+        self.assertIn(f"Aimed scenarios reproduce {sum(counts) - swept} more", README)
+
+    def test_the_named_servers_have_a_find_of_a_default_sweep(self):
+        sweeps = results("external").split("## Default sweeps of the starters")[1].split("\n## ")[0]
+        products = re.findall(r"(?:NATS|etcd) \d+\.\d+\.\d+", README)
+        self.assertTrue(products)
+        for product in products:
+            self.assertIn(f"\n| {product}", sweeps)
 
     def test_the_agreement_with_proxies(self):
         cases = re.search(r"\*\*It agrees (in \d+ of \d+ cases)", results("products"))[1]
