@@ -107,6 +107,18 @@ std::string_view take_until(std::string_view& text, char separator) {
   return taken;
 }
 
+bool matches_wildcards(std::string_view pattern, std::string_view text) {
+  constexpr std::size_t none = std::string_view::npos;
+  bool is_anchored = true;
+  for (std::size_t star = 0; (star = pattern.find('*')) != none; is_anchored = false) {
+    const std::size_t at = text.find(pattern.substr(0, star));
+    if (at == none || (is_anchored && at != 0)) return false;
+    text.remove_prefix(at + star);
+    pattern.remove_prefix(star + 1);
+  }
+  return is_anchored ? text == pattern : text.ends_with(pattern);
+}
+
 std::string lower(std::string_view word) {
   std::string out(word);
   for (char& c : out) {

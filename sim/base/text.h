@@ -46,6 +46,10 @@ std::string with_article(std::string_view noun);
 std::string_view take_until(std::string_view& text, char separator);
 inline std::string_view take_line(std::string_view& text) { return take_until(text, '\n'); }
 
+// Whether the whole text matches a pattern in which * stands for any characters. Unlike fnmatch(3),
+// this gives no meaning to ?, [ and \, which are common in messages.
+bool matches_wildcards(std::string_view pattern, std::string_view text);
+
 // Changes ASCII letters only.
 std::string lower(std::string_view word);
 std::string upper(std::string_view word);

@@ -2,7 +2,22 @@
 
 #include <algorithm>
 
+#include "sim/base/sentence.h"
+#include "sim/base/text.h"
+
 namespace ballast {
+namespace {
+
+// Whether the occurrence is a step whose last record writes to a file with this end of its path.
+bool writes_file(const Occurrence& seen, const World& world, std::string_view pattern) {
+  if (seen.what != OccurrenceKind::persisted) return false;
+  const std::string_view path =
+      world.process(seen.node).written_file(world.machine(seen.node).disk.written() - 1);
+  if (pattern.starts_with('/')) pattern.remove_prefix(1);
+  return !path.empty() && matches_wildcards(formatted("*/{}", pattern), formatted("/{}", path));
+}
+
+}  // namespace
 
 bool selects(const Selector& selector, NodeId node, const std::vector<Group>& groups,
              const RoleTracker& roles) {
@@ -65,7 +80,9 @@ bool Trigger::see(const Occurrence& seen, const World& world, const std::vector<
   if (seen.at < armed_from_ || (watched_occurrences_ & mask_of(seen.what)) == 0) return false;
   if (awaits_event()) {
     if (seen.what == OccurrenceKind::stated && seen.fact == nullptr) return false;
-    if (!when_.of.empty() && subject_name(seen, world) != when_.of) return false;
+    if (!when_.of.empty() && subject_name(seen, world) != when_.of &&
+        !writes_file(seen, world, when_.of))
+      return false;
     if (when_.node && !selects(*when_.node, seen.node, groups, roles)) return false;
   } else {
     const bool held_before = state_held_;

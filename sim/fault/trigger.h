@@ -36,7 +36,8 @@ struct When {
           .needed(),
       field("of", &When::of,
             "Only this message (received, sent, dropped), timer (fired), record (persisted) or "
-            "fact (stated); by default any."),
+            "fact (stated); by default any. For persisted, it may also be the end of the path of a "
+            "file that is being synced, as in \"snap/*.tmp\"."),
       field("node", &When::node, "Only events at these nodes; for sent and dropped, the sender."),
       field("nth", &When::nth, "Trigger on the nth occurrence, counted from 1.").at_least(1),
       field("repeated", &When::repeated, "Trigger on every nth occurrence instead of only once.")};

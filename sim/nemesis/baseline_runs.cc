@@ -31,6 +31,19 @@ constexpr std::uint32_t max_store_nodes = 9;
 // No smaller group keeps a majority when it loses a node.
 constexpr std::uint32_t min_fault_tolerant_nodes = 3;
 
+// Returns a pattern for the files that differ from this one only by their numbers: "wal/0001f.log"
+// becomes "wal/*.log".
+std::string kind_of_file(std::string_view path) {
+  std::string pattern;
+  while (!path.empty()) {
+    const std::string_view word = path.substr(0, path.find_first_of("/.-_"));
+    const bool has_digit = word.find_first_of("0123456789") != std::string_view::npos;
+    pattern.append(has_digit ? "*" : word).append(path.substr(word.size(), 1));
+    path.remove_prefix(std::min(word.size() + 1, path.size()));
+  }
+  return pattern;
+}
+
 // Notes when the first request succeeds, which nodes keep files, and what the first group writes
 // and sends.
 class BaselineRecorder final : public Recorder {
@@ -50,7 +63,9 @@ class BaselineRecorder final : public Recorder {
     const std::uint64_t end = world.machine(seen.node).disk.written();
     const std::string_view last_record = world.process(seen.node).record_name(end - 1);
     record_kinds.emplace(last_record);
-    if (first_answer_at) steady_record_kinds.emplace(last_record);
+    const std::string_view file = world.process(seen.node).written_file(end - 1);
+    if (first_answer_at)
+      steady_record_kinds.insert(file.empty() ? std::string(last_record) : kind_of_file(file));
     for (std::uint64_t record = end - seen.records; record < end; ++record)
       ++writes_by_kind_[std::string(world.process(seen.node).write_kind(record))];
   }

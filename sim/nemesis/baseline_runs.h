@@ -36,7 +36,8 @@ struct Baseline {
   // have sent to each other.
   std::vector<std::string> record_kinds;
   std::vector<std::string> message_kinds;
-  // It has also written these types after its first answer, so a fault can expect more of them.
+  // It has also written these types, or these kinds of files, after its first answer. So a fault
+  // can expect more of them.
   std::vector<std::string> steady_record_kinds;
   // This indexes the groups that have written files, and are not spared. If there are any, and the
   // profile has runs of restarts, `restart_times` is known.

@@ -48,9 +48,9 @@ struct RestartOdds {
   // data in a power loss is still tested with kills and stops.
   enum class Kind : std::uint8_t { kill, stop, power_loss };
   static constexpr Ratio omits_kind{1, 3};
-  // Most crashes wait for a sync. Its kind of record is drawn evenly, so that a new or renamed file
-  // is hit as often as an append. Such a sync often begins a longer job, such as a compaction, so
-  // the crash may follow up to a request's latency later.
+  // Most crashes wait for a sync. The kind of its file is drawn evenly, so that a snapshot, the
+  // output of a compaction or a new name is hit as often as the log. Such a sync often begins a
+  // longer job, so the crash may follow up to a request's latency later.
   static constexpr Ratio waits_for_sync{3, 4};
   static constexpr Ratio follows_sync{1, 2};
   static constexpr Duration downtime = 1_ms;

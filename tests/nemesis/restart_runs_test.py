@@ -41,6 +41,10 @@ for event in map(json.loads, sys.stdin):
             os.fsync(log)
             done.add((client * 1000 + session, sequence))
             values[event["key"]] = event["value"]
+            if options.get("snapshots") and len(done) % 10 == 0:
+                with open(f"snap-{len(done)}.tmp", "w") as snapshot:
+                    print(values, file=snapshot, flush=True)
+                    os.fsync(snapshot.fileno())
         is_read = event["operation"] == "read"
         say(do="reply", request=event["request"], value=values.get(event["key"], 0) * is_read)
 """
@@ -76,6 +80,19 @@ class RestartRuns(simulator.Case):
             played, restarts = self.drawn(scenario(), 1, options)
             self.assertEqual(played["nodes"]["s"]["count"], 3)
             self.assertGreaterEqual(restarts, 1)
+
+    def test_a_crash_waits_for_each_kind_of_file(self):
+        scenario, awaited = self.scenario(snapshots=True), set()
+        for seed in range(1, 7):
+            faults = self.drawn(scenario, seed)[0]["faults"]
+            awaited |= {fault["when"]["of"] for fault in faults if "when" in fault}
+        self.assertLessEqual({"log", "snap-*.tmp"}, awaited)
+
+    def test_a_trigger_names_a_file_by_the_end_of_its_path(self):
+        for pattern, fires in ("snap-*.tmp", True), ("nap-*.tmp", False), ("snap-*", True):
+            crash = {"when": {"what": "persisted", "of": pattern}, "crash": 1, "for": "1ms"}
+            self.play(self.scenario(snapshots=True), 0 if fires else 2, faults=[crash])
+            self.assertEqual(self.summary()["faults"][0]["fired"], fires)
 
     def test_the_length_does_not_follow_the_timeout(self):
         def length(timeout):

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/sentence.h"
+#include "sim/base/text.h"
 #include "sim/extensions/programs/regex.h"
 
 namespace ballast::external {
@@ -11,19 +12,6 @@ namespace {
 constexpr std::string_view assertion_kind = "assertion: ";
 constexpr std::string_view exit_kind = "exit of ";
 constexpr std::string_view server_end_kind = "last words: ";
-
-// Unlike fnmatch(3), this gives no meaning to ?, [ and \, which are common in messages.
-bool matches_wildcards(std::string_view entry, std::string_view name) {
-  constexpr std::size_t none = std::string_view::npos;
-  bool is_anchored = true;
-  for (std::size_t star = 0; (star = entry.find('*')) != none; is_anchored = false) {
-    const std::size_t at = name.find(entry.substr(0, star));
-    if (at == none || (is_anchored && at != 0)) return false;
-    name.remove_prefix(at + star);
-    entry.remove_prefix(star + 1);
-  }
-  return is_anchored ? name == entry : name.ends_with(entry);
-}
 
 // Times, ids and addresses become *. The line in "(at node.py:12)" does too, so that the entry
 // survives an edit of the file.

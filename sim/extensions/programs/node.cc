@@ -263,6 +263,9 @@ class ProgramNode final : public Process {
   std::string_view write_kind(std::uint64_t index) const override {
     return is_hosted_ ? write_kind_of(journal_[index - dropped_]) : record_name(index);
   }
+  std::string_view written_file(std::uint64_t index) const override {
+    return is_hosted_ ? file_written_by(journal_[index - dropped_]) : "";
+  }
   void write_record(std::uint64_t index, JsonWriter& w) const override {
     const Item& record = journal_[index - dropped_];
     if (!is_hosted_ || !is_file_record(record.type)) return write_body(w, record.body);

@@ -183,6 +183,8 @@ class Process {
   virtual std::string_view record_name(std::uint64_t index) const = 0;
   // What a fault calls the record: its name, or one of the WriteKinds for a change of a file.
   virtual std::string_view write_kind(std::uint64_t index) const { return record_name(index); }
+  // Returns the path of the file to which the record writes bytes, or else an empty text.
+  virtual std::string_view written_file(std::uint64_t /*index*/) const { return {}; }
   virtual void write_record(std::uint64_t index, JsonWriter& w) const = 0;
 };
 

@@ -87,6 +87,9 @@ class ProcessWrapper : public Process {
   std::string_view write_kind(std::uint64_t index) const override {
     return inner_->write_kind(index);
   }
+  std::string_view written_file(std::uint64_t index) const override {
+    return inner_->written_file(index);
+  }
   std::string_view record_name(std::uint64_t index) const override {
     return inner_->record_name(index);
   }

@@ -15,6 +15,7 @@ namespace ballast::external {
 namespace {
 
 constexpr std::array<std::string_view, 3> record_types{"file_write", "file_size", "file_name"};
+constexpr auto write_type = record_types[static_cast<std::size_t>(FileChange::Kind::write)];
 constexpr std::uint64_t sector_size = 512;
 
 std::uint64_t number_in(const Value& body, std::string_view key) {
@@ -202,13 +203,21 @@ std::optional<FileChange> file_change(const Item& record) {
 
 std::string_view write_kind_of(const Item& record) {
   // Most records are pages of data, which need not be parsed.
-  if (record.type == record_types[static_cast<std::size_t>(FileChange::Kind::write)])
-    return WriteKinds::write;
+  if (record.type == write_type) return WriteKinds::write;
   const std::optional<FileChange> change = file_change(record);
   if (!change) return record.type;
   if (change->kind == FileChange::Kind::size) return WriteKinds::truncate;
   if (change->removed.empty()) return WriteKinds::create;
   return change->added.empty() ? WriteKinds::remove : WriteKinds::rename;
+}
+
+// FileChange::record() puts the path first, so the page of data need not be parsed.
+std::string_view file_written_by(const Item& record) {
+  constexpr std::string_view before = R"({"path":")", after = R"(","file":)";
+  std::string_view body = record.body;
+  if (record.type != write_type || !body.starts_with(before)) return {};
+  body.remove_prefix(before.size());
+  return body.substr(0, body.find(after));
 }
 
 std::vector<FileChange> read_changes(const Value& records) {

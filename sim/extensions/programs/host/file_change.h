@@ -61,6 +61,8 @@ inline bool is_file_record(std::string_view type) { return type.starts_with("fil
 std::optional<FileChange> file_change(const Item& record);
 // Returns one of the WriteKinds for a change of a file, and the type of any other record.
 std::string_view write_kind_of(const Item& record);
+// Returns the path of a file_write, with the escapes of JSON. It is empty for any other record.
+std::string_view file_written_by(const Item& record);
 // Both use an array of {"type": ..., "body": ...}, as in the journal of the event `boot`.
 std::vector<FileChange> read_changes(const Value& records);
 void write_changes(JsonWriter& w, std::span<const FileChange> changes);
