@@ -47,6 +47,23 @@ struct AdmissionControl {
 struct FlowControl : AdmissionControl {
   std::uint64_t max_batch = 64;
   std::uint64_t max_in_flight = 16;
+  std::optional<std::uint64_t> max_batch_bytes = 1 << 20;
+
+  // Returns how many values of this size, in bytes, fit into max_batch_bytes; at least one.
+  std::uint64_t max_values(std::uint64_t value_size) const {
+    if (!max_batch_bytes || value_size == 0) return ~std::uint64_t{0};
+    return std::max<std::uint64_t>(*max_batch_bytes / value_size, 1);
+  }
+  // Each command is taken to hold one value.
+  std::uint64_t commands_per_batch(std::uint64_t value_size) const {
+    return std::min(max_batch, max_values(value_size));
+  }
+  // Whether a replica that lacks committed entries may get more, while so many are on their way to
+  // it. TCP paces a sender by itself. But datagrams queue at the sender's NIC, and 16 batches of
+  // 1 MiB would hold up all its heartbeats for 1.3 s at 100 Mbit/s.
+  bool may_catch_up_further(std::uint64_t unacknowledged, const auto& step) const {
+    return unacknowledged < max_values(step.value_size()) || step.uses_tcp();
+  }
 
   // Under load, at least about four commands share each message to a peer.
   void adapt_flow(const CpuCosts& cpu) {
@@ -73,6 +90,12 @@ struct FlowControl : AdmissionControl {
                  .limits_capacity()
                  .at_least(1)
                  .at_most(1'000'000),
+             field("max_batch_bytes", &FlowControl::max_batch_bytes,
+                   "The most bytes of values in one message, which always has room for one; null "
+                   "for no limit. A replica that catches up gets entries and snapshots in pieces "
+                   "of this size, and heartbeats wait behind each.")
+                 .under("Throughput")
+                 .at_least(1),
              field("max_in_flight", &FlowControl::max_in_flight,
                    "How many batches may be unacknowledged. 1 waits for "
                    "each reply, which makes batches large; more shortens the wait on slow links.")

@@ -1,7 +1,7 @@
 // The data of snapshots and checkpoints. The messages of the papers carry a state machine whose
 // values are numbers. If those stand for more bytes, the receiver first downloads so many from the
 // sender, chunk by chunk, and only then handles the message. To the protocol that is a slow
-// message.
+// message. The same goes for a message that holds more of a log than max_batch_bytes allows.
 #pragma once
 
 #include <algorithm>
@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "algorithms/common/flow_control.h"
 #include "algorithms/common/machine.h"
 #include "sim/protocol/step.h"
 
@@ -17,7 +18,6 @@ namespace ballast {
 // A base of the options of a replicated log.
 struct SnapshotData {
   std::optional<std::uint64_t> snapshot_size;
-  std::uint32_t chunk_size = 1 << 20;
   std::uint64_t trailing_entries = 0;
 
   bool has_data(std::uint64_t value_size) const { return snapshot_size.value_or(value_size) > 0; }
@@ -40,17 +40,21 @@ struct SnapshotData {
                    "disk; null: workload.value_size for each value in it.")
                  .under("Snapshots")
                  .at_most(1'000'000'000'000'000),
-             field("chunk_size", &SnapshotData::chunk_size,
-                   "The bytes of that data in one message. One chunk is on its way at a time, and "
-                   "heartbeats wait behind it.")
-                 .under("Snapshots")
-                 .at_least(1'024),
              field("trailing_entries", &SnapshotData::trailing_entries,
                    "How many of the entries that its snapshot or checkpoint covers a node keeps in "
                    "memory, like hashicorp/raft's TrailingLogs. A peer that is further behind "
                    "needs a snapshot, even if it has just got one.")
                  .under("Snapshots")};
 };
+
+// Folds a part of a message whose values may have been left out, because they are too large. They
+// then add nothing to the size of the message, and its receiver downloads those that it lacks.
+template <Described Part>
+constexpr void fold_unless_left_out(Fingerprint& f, const Part& part) {
+  const std::uint64_t earlier_values = f.values();
+  fold_fields(f, part, Part::fields);
+  if (part.omits_values) f.forget_values(f.values() - earlier_values);
+}
 
 struct GetChunk {
   std::uint64_t snapshot = 0;  // its position in the log
@@ -74,13 +78,15 @@ class Download {
   // message later, unless another download is under way.
   template <class Offer, class P>
   bool has_data(NodeId from, const Offer& offer, std::uint64_t snapshot, std::uint64_t bytes,
-                const SnapshotData& options, Step<P>& step) {
+                const FlowControl& limits, Step<P>& step) {
     if (bytes == 0 || snapshot <= held_) return true;
     if (resume(from, step)) return false;
     offer_ = offer;
     source_ = from;
     size_ = bytes;
-    wanted_ = {snapshot, 0, options.chunk_size};
+    const std::uint64_t chunk =
+        std::clamp(limits.max_batch_bytes.value_or(max_chunk), min_chunk, max_chunk);
+    wanted_ = {snapshot, 0, static_cast<std::uint32_t>(chunk)};
     heard_at_ = step.monotonic();
     is_repeated_ = false;
     ask(step);
@@ -128,6 +134,8 @@ class Download {
   }
 
  private:
+  static constexpr std::uint64_t min_chunk = 1 << 10;
+  static constexpr std::uint64_t max_chunk = 1 << 30;
   static constexpr Duration min_timeout{200'000'000};
   static constexpr Duration max_timeout{10'000'000'000};
   static constexpr Duration max_silence{500'000'000};  // before another node's offer is taken

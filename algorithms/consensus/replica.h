@@ -38,8 +38,8 @@ bool answered_again(const StateMachine& machine, const Request& request, Goal ag
 }
 
 // The most commands in a message that repeats earlier ones. A small batch must not slow a recovery.
-inline std::uint64_t max_repeated(const FlowControl& limits) {
-  return std::max<std::uint64_t>(limits.max_batch, 64);
+inline std::uint64_t max_repeated(const FlowControl& limits, std::uint64_t value_size) {
+  return std::min(std::max<std::uint64_t>(limits.max_batch, 64), limits.max_values(value_size));
 }
 
 // Draws a heartbeat interval from `least` to 160 ms, and a range of election timeouts. A timeout

@@ -38,6 +38,7 @@ class Fingerprint {
   // Counts the client values among the folded data, which have the size that the workload gives
   // them. The hash does not change.
   constexpr void count_values(std::uint64_t values) { values_ += values; }
+  constexpr void forget_values(std::uint64_t values) { values_ -= values; }
   constexpr std::uint64_t values() const { return values_; }
   friend constexpr bool operator==(const Fingerprint&, const Fingerprint&) = default;
 

@@ -149,6 +149,9 @@ class Step {
   // The size in bytes of each client value: workload.value_size.
   std::uint64_t value_size() const { return context_.pools->value_size; }
 
+  // Whether some links of the scenario carry TCP, and not only datagrams.
+  bool uses_tcp() const { return context_.sockets != nullptr; }
+
   // Sends a message to one node. A message to oneself arrives as a separate event.
   template <class M = Message>
   [[gnu::always_inline]] void send(NodeId to, M message) {

@@ -35,7 +35,8 @@ void Epaxos::end_batch(Step_& step) {
 void Epaxos::propose_waiting(Step_& step) {
   const std::size_t own = member(self_);
   while (!waiting_.empty() && in_flight_.has_room(committed_[own], config_)) {
-    const std::uint64_t size = std::min<std::uint64_t>(waiting_.size(), config_.max_batch);
+    const std::uint64_t size =
+        std::min<std::uint64_t>(waiting_.size(), config_.commands_per_batch(step.value_size()));
     if (size > 1) begin_batch();
     for (std::uint64_t i = 0; i < size; ++i, waiting_.pop()) propose(waiting_.front(), step);
     end_batch(step);

@@ -130,7 +130,8 @@ struct Config : AlgorithmConfig, FlowControl {
   Support support(Operation operation) const override { return support_by(machine, operation); }
 
   void notes(const Peers& peers, Notes notes) const override {
-    note_slow_catch_up(max_repeated(*this), "resend_interval", resend_interval, peers, notes);
+    note_slow_catch_up(max_repeated(*this, peers.value_size), "resend_interval", resend_interval,
+                       peers, notes);
   }
   // Recovery of a stuck instance begins within two recovery timeouts.
   Traits traits() const override {

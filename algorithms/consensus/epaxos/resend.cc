@@ -33,7 +33,7 @@ void Epaxos::resend(Step_& step) {
   std::vector<Instance> late;
   std::uint64_t repeated = 0;
   for (auto& [instance, led] : leading_) {
-    if (repeated == max_repeated(config_)) break;
+    if (repeated == max_repeated(config_, step.value_size())) break;
     if (is_due(++led.ticks)) {
       resend(instance, led, step);
       ++repeated;

@@ -1,5 +1,6 @@
 // The acceptor of Multi-Paxos: phases 1b and 2b, and the granting of leases.
 #include <algorithm>
+#include <utility>
 
 #include "algorithms/consensus/multi_paxos/multi_paxos.h"
 
@@ -24,7 +25,9 @@ void MultiPaxos::receive(NodeId from, const Prepare& prepare, Step<MultiPaxos>& 
     promise(prepare.ballot, step);
   }
   reset_election_timer(step);
-  step.send(from, answer_to(prepare));
+  Promise reply = answer_to(prepare);
+  reply.omits_values = reply.votes.size() > config_.max_values(step.value_size());
+  step.send(from, std::move(reply));
 }
 
 // A3: an acceptor hides no vote. Its checkpoint tells the candidate which votes it has discarded
@@ -110,7 +113,7 @@ void MultiPaxos::receive(NodeId from, const Heartbeat& heartbeat, Step<MultiPaxo
     step.send(from, HeartbeatReply{heartbeat.ballot, heartbeat.sent});
   }
   learn_votes(heartbeat.ballot, heartbeat.executed, step);
-  if (executed_ < heartbeat.executed) step.send(from, CatchUp{executed_});
+  if (executed_ < heartbeat.executed) ask_to_catch_up(from, step);
 }
 
 void MultiPaxos::receive(NodeId from, const Probe& asked, Step<MultiPaxos>& step) {

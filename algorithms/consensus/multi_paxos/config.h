@@ -51,7 +51,8 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   void adapt_defaults(const CpuCosts& cpu) override { adapt_flow(cpu); }
   void vary(Stream& random, Duration round_trip) override;
   void notes(const Peers& peers, Notes notes) const override {
-    note_slow_catch_up(max_repeated(*this), "heartbeat", heartbeat, peers, notes);
+    note_slow_catch_up(max_repeated(*this, peers.value_size), "election_timeout",
+                       election_timeout.min, peers, notes);
     if (quorums == QuorumSystem{}) notes.unused({"unsafe_quorums"}, "majorities always intersect");
     if (!lease) notes.unused({"drift_ppm"}, "lease is null, and only a lease relies on clocks");
   }

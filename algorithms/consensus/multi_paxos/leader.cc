@@ -55,7 +55,7 @@ Ballot MultiPaxos::ballot_above(std::uint64_t round, const Step<MultiPaxos>& ste
 void MultiPaxos::receive(NodeId from, const Promise& promise, Step<MultiPaxos>& step) {
   auto* candidate = std::get_if<Candidate>(&role_);
   if (candidate == nullptr || candidate->ballot != promise.ballot) return;
-  if (has_promised(from, *candidate)) return;
+  if (has_promised(from, *candidate) || !has_values(from, promise, step)) return;
   candidate->promises.push_back({from, promise.checkpoint});
   for (const Vote& reported : promise.votes) {
     const auto [known, is_new] = candidate->votes.try_emplace(reported.slot, reported);
@@ -65,6 +65,18 @@ void MultiPaxos::receive(NodeId from, const Promise& promise, Step<MultiPaxos>& 
     if (supersedes(reported, kept)) kept = reported;
   }
   if (is_elected(*candidate, step)) become_leader(std::move(*candidate), step);
+}
+
+// Starts the download of the values that the promise omits and this node lacks; see download.h.
+bool MultiPaxos::has_values(NodeId from, const Promise& promise, Step<MultiPaxos>& step) {
+  if (!promise.omits_values) return true;
+  const auto lacking =
+      static_cast<std::uint64_t>(std::ranges::count_if(promise.votes, [&](const Vote& reported) {
+        const Vote* own = vote_in(reported.slot);
+        return reported.slot > executed_ && (own == nullptr || own->value != reported.value);
+      }));
+  return download_.has_data(from, promise, promise.votes.back().slot.value,
+                            lacking * step.value_size(), config_, step);
 }
 
 // The network may duplicate a message, so each acceptor counts once.
@@ -132,7 +144,8 @@ void MultiPaxos::propose_waiting(Step<MultiPaxos>& step) {
 std::vector<Vote> MultiPaxos::next_batch(Leader& leader, Step<MultiPaxos>& step) const {
   std::vector<Vote> proposals;
   auto request = leader.waiting.begin();
-  for (leader.next = std::max(leader.next, executed_.next()); proposals.size() < config_.max_batch;
+  const std::uint64_t batch_size = config_.commands_per_batch(step.value_size());
+  for (leader.next = std::max(leader.next, executed_.next()); proposals.size() < batch_size;
        leader.next = leader.next.next()) {
     const Slot slot = leader.next;
     if (slot > leader.recovered && request == leader.waiting.end() && slot >= last_change()) break;
@@ -142,6 +155,9 @@ std::vector<Vote> MultiPaxos::next_batch(Leader& leader, Step<MultiPaxos>& step)
     }
     std::optional<SlotValue> value;
     if (slot <= leader.recovered) {
+      // The values of earlier leaders may fill a long log, and each goes to every acceptor.
+      const std::size_t copies = (leader.asked.size() + proposals.size()) * step.members().size();
+      if (copies >= config_.max_values(step.value_size())) break;
       if (!is_decided(slot)) value = recover_slot(leader, slot, step);
     } else if (request != leader.waiting.end()) {
       value = SlotValue{*request++};
@@ -251,7 +267,7 @@ void MultiPaxos::receive(NodeId from, const ProbeReply& reply, Step<MultiPaxos>&
   if (leader == nullptr || leader->ballot != reply.ballot) return;
   std::vector<Vote> missing;
   for (const auto& [slot, asked] : leader->asked) {
-    if (slot >= reply.next || missing.size() == max_repeated(config_)) break;
+    if (slot >= reply.next || missing.size() == max_repeated(config_, step.value_size())) break;
     if (std::count(asked.accepted_by.begin(), asked.accepted_by.end(), from) > 0) continue;
     missing.push_back({slot, leader->ballot, asked.value});
   }

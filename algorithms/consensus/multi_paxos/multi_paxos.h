@@ -90,6 +90,7 @@ class MultiPaxos : public WithMutants<MultiPaxos> {
   void become_candidate(Step<MultiPaxos>& step);
   virtual Ballot ballot_above(std::uint64_t round, const Step<MultiPaxos>& step) const;
   void receive(NodeId from, const Promise& promise, Step<MultiPaxos>& step);
+  bool has_values(NodeId from, const Promise& promise, Step<MultiPaxos>& step);
   virtual bool has_promised(NodeId acceptor, const Candidate& candidate) const;
   virtual bool supersedes(const Vote& reported, const Vote& kept) const;
   virtual bool is_elected(const Candidate& candidate, const Step<MultiPaxos>& step) const;
@@ -142,7 +143,8 @@ class MultiPaxos : public WithMutants<MultiPaxos> {
   virtual void execute(Slot slot, const SlotValue& value, Step<MultiPaxos>& step);
   void take_checkpoint(bool installed, Step<MultiPaxos>& step);
   void receive(NodeId from, const CatchUp& request, Step<MultiPaxos>& step);
-  virtual Decisions decisions_after(Slot executed) const;
+  void ask_to_catch_up(NodeId peer, Step<MultiPaxos>& step);
+  virtual Decisions decisions_after(Slot executed, std::uint64_t most) const;
   void receive(NodeId from, const Decisions& decisions, Step<MultiPaxos>& step);
   void receive(NodeId from, const Checkpoint& checkpoint, Step<MultiPaxos>& step);
   void receive(NodeId from, const GetChunk& request, Step<MultiPaxos>& step);
@@ -191,6 +193,13 @@ class MultiPaxos : public WithMutants<MultiPaxos> {
   std::vector<Configuration> configurations_;
   std::vector<SlotValue> trailing_;  // These are the last decisions up to checkpoint_.
   Download<Message> download_;
+  // This describes the latest CatchUp. Its times are on the monotonic clock.
+  struct {
+    std::optional<Slot> executed;
+    Time first_asked_at;
+    Time last_asked_at;
+    Duration answer_time;
+  } catch_up_;
   StateMachine machine_;            // the effect of all slots up to executed_
   std::uint64_t preempted_by_ = 0;  // the highest round that a refusal has named
   NodeId leader_;                   // the last leader heard from; 0 if none is known

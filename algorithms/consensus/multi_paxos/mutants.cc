@@ -165,8 +165,8 @@ const RegisterMutant<GapSkipped> gap_skipped("gap_skipped");
 // The replica sends a lagging peer its undecided votes as if they were decisions (R1).
 struct VotesToldAsDecisions final : Mutant<VotesToldAsDecisions, MultiPaxos> {
   using Mutant::Mutant;
-  Decisions decisions_after(Slot executed) const override {
-    Decisions known = MultiPaxos::decisions_after(executed);
+  Decisions decisions_after(Slot executed, std::uint64_t most) const override {
+    Decisions known = MultiPaxos::decisions_after(executed, most);
     while (const Vote* own = vote_in(Slot{known.first.value + known.values.size()})) {
       known.values.push_back(own->value);
     }

@@ -123,24 +123,38 @@ void MultiPaxos::take_checkpoint(bool installed, Step<MultiPaxos>& step) {
   step.observe(Checkpointed{checkpoint_, digest(machine_), installed});
 }
 
+// Heartbeats queue behind a large answer, and each shows that this node lags. If each made it ask
+// again, the copies of the answer would fill the leader's NIC. So a question is repeated only after
+// twice the time that the last answer took.
+void MultiPaxos::ask_to_catch_up(NodeId peer, Step<MultiPaxos>& step) {
+  const Time now = step.monotonic();
+  if (std::exchange(catch_up_.executed, executed_) != executed_) {
+    catch_up_.first_asked_at = now;
+  } else if (now - catch_up_.last_asked_at < catch_up_.answer_time * 2) {
+    return;
+  }
+  catch_up_.last_asked_at = now;
+  step.send(peer, CatchUp{executed_});
+}
+
 void MultiPaxos::receive(NodeId from, const CatchUp& request, Step<MultiPaxos>& step) {
   if (request.executed >= executed_) return;
   if (request.executed.value + trailing_.size() < checkpoint_.value) {
     return step.send(from, Checkpoint{executed_, machine_, configurations_});
   }
-  step.send(from, decisions_after(request.executed));
+  step.send(from, decisions_after(request.executed, max_repeated(config_, step.value_size())));
 }
 
 // A lagging peer receives only slots that this replica has executed: all of those are decided.
-Decisions MultiPaxos::decisions_after(Slot executed) const {
+Decisions MultiPaxos::decisions_after(Slot executed, std::uint64_t most) const {
   Decisions known{executed.next(), {}};
   Slot next = known.first;
   for (; next <= checkpoint_; next = next.next()) {
-    if (known.values.size() == max_repeated(config_)) return known;
+    if (known.values.size() == most) return known;
     known.values.push_back(trailing_[trailing_.size() - 1 - (checkpoint_.value - next.value)]);
   }
   for (auto at = slots_.find(next); at != slots_.end() && at->first <= executed_; ++at) {
-    if (known.values.size() == max_repeated(config_)) break;
+    if (known.values.size() == most) break;
     known.values.push_back(*at->second.decided);
   }
   return known;
@@ -154,10 +168,12 @@ void MultiPaxos::receive(NodeId from, const Decisions& decisions, Step<MultiPaxo
     learn(slot, value, step);
     slot = slot.next();
   }
+  if (executed_ == before) return;
+  catch_up_.answer_time =
+      std::min(step.monotonic() - catch_up_.first_asked_at, config_.election_timeout.min);
   // A full message may not be the last, and under load one for each heartbeat is too few.
-  if (decisions.values.size() >= max_repeated(config_) && executed_ > before) {
-    step.send(from, CatchUp{executed_});
-  }
+  if (decisions.values.size() >= max_repeated(config_, step.value_size()))
+    ask_to_catch_up(from, step);
 }
 
 void MultiPaxos::receive(NodeId from, const Checkpoint& checkpoint, Step<MultiPaxos>& step) {

@@ -66,8 +66,13 @@ struct Promise {
   Ballot ballot;
   Slot checkpoint;  // the slots up to here are decided, and their votes are discarded
   std::vector<Vote> votes;
+  bool omits_values = false;  // See fold_unless_left_out().
   friend bool operator==(const Promise&, const Promise&) = default;
-  BALLAST_DESCRIBE(Promise, ballot, checkpoint, votes);
+  static constexpr std::string_view name = "Promise";
+  static constexpr auto fields =
+      Fields{field("ballot", &Promise::ballot), field("checkpoint", &Promise::checkpoint),
+             field("votes", &Promise::votes)};
+  friend void fold(Fingerprint& f, const Promise& promise) { fold_unless_left_out(f, promise); }
 };
 
 // Phase 2a: asks acceptors to accept this proposal.

@@ -154,11 +154,8 @@ void Config::notes(const Peers& peers, Notes notes) const {
     notes.add("writes_may_repeat", "deduplicate",
               "is off, so a write that a client retries may take effect twice; with "
               "workload.retry_after: null, clients send each write once, as etcd's Go client does");
-  // A heartbeat repeats the unacknowledged entries unless it is empty.
-  const bool repeats = !heartbeats_are_empty();
-  note_slow_catch_up(entries_per_message(peers.value_size),
-                     repeats ? "heartbeat" : "election_timeout",
-                     repeats ? heartbeat : election_timeout.min, peers, notes);
+  note_slow_catch_up(commands_per_batch(peers.value_size), "election_timeout", election_timeout.min,
+                     peers, notes);
   if (!forward_requests) notes.unused({"request_timeout"}, "forward_requests is off");
   if (is_product && peers.has_slow_disk && !parallel_writes)
     notes.add("product_writes_in_parallel", "like",
@@ -174,7 +171,7 @@ void Config::notes(const Peers& peers, Notes notes) const {
   if (reads != Reads::lease) notes.unused({"clock_drift"}, "only reads: lease relies on clocks");
   if (snapshot_after == 0) {
     constexpr std::string_view why = "snapshot_after is 0, so no node takes a snapshot";
-    notes.unused({"snapshot_size", "chunk_size"}, why);
+    notes.unused({"snapshot_size"}, why);
     if (!is_product) notes.unused({"trailing_entries", "compaction_pause"}, why);
   } else if (!is_product && !has_data(peers.value_size)) {
     notes.unused({"compaction_pause"}, "a snapshot has no chunks; set snapshot_size");

@@ -183,7 +183,6 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   bool forward_requests = false;
   std::optional<Duration> request_timeout = {};
   std::optional<Duration> peer_timeout = {};
-  std::optional<std::uint64_t> max_batch_bytes = {};
   Ratio clock_drift{1, 100};
   std::uint64_t snapshot_after = 0;
   Duration compaction_pause = {};
@@ -217,11 +216,6 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   // The default is etcd's: five seconds for queues and disks, and the time of an election.
   Duration longest_request() const {
     return request_timeout.value_or(std::min(election_timeout.max, Duration::max() - 5_s) + 5_s);
-  }
-  // Each entry is taken to hold one value of this size, in bytes.
-  std::uint64_t entries_per_message(std::uint64_t value_size) const {
-    if (!max_batch_bytes || value_size == 0) return max_batch;
-    return std::clamp<std::uint64_t>(*max_batch_bytes / value_size, 1, max_batch);
   }
 
   bool can_reach(std::size_t goal) const override;
@@ -282,11 +276,6 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
                 "this long; null to wait for TCP's retransmissions.")
               .under("Timing")
               .at_least(1'000'000),
-          field("max_batch_bytes", &Config::max_batch_bytes,
-                "The most bytes of values in one AppendEntries, which always has room for one "
-                "entry; null for no limit.")
-              .under("Throughput")
-              .at_least(1),
           field(
               "empty_heartbeats", &Config::empty_heartbeats,
               "Whether heartbeats carry no entries and start upon election (Figure 2). The leader "

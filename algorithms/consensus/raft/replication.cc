@@ -135,7 +135,7 @@ void Raft::propose(Entry entry, Leader& leader, Step<Raft>& step) {
       member.next_index = log_.last_index().next();
       // If messages can overtake the disk, the leader counts itself only when Written arrives.
       if (!config_.overtakes_disk()) member.match_index = log_.last_index();
-    } else if (has_room(member) && configuration().is_member(step.members()[i])) {
+    } else if (has_room(member, step) && configuration().is_member(step.members()[i])) {
       send_entries(step.members()[i], member, step);
     }
   }
@@ -148,12 +148,17 @@ void Raft::propose(Entry entry, Leader& leader, Step<Raft>& step) {
 void Raft::recount_after_append(Leader& leader, Step<Raft>& step) { advance_commit(leader, step); }
 
 // Flow control: one message with entries at a time, or a window of them.
-bool Raft::has_room(const Leader::Progress& follower) const {
-  return follower.pipelined ? follower.in_flight.size() < config_.max_in_flight : !follower.waiting;
+bool Raft::has_room(const Leader::Progress& follower, const Step<Raft>& step) const {
+  if (!follower.pipelined) return !follower.waiting;
+  const std::uint64_t unacknowledged =
+      follower.next_index.previous().value - follower.match_index.value;
+  return follower.in_flight.size() < config_.max_in_flight &&
+         (follower.next_index > commit_index_ ||
+          config_.may_catch_up_further(unacknowledged, step));
 }
 
 void Raft::send_more(NodeId to, Leader::Progress& follower, Step<Raft>& step) const {
-  while (follower.next_index <= log_.last_index() && has_room(follower)) {
+  while (follower.next_index <= log_.last_index() && has_room(follower, step)) {
     send_entries(to, follower, step);
   }
 }
@@ -168,10 +173,12 @@ void Raft::send_heartbeats(Leader& leader, Step<Raft>& step) const {
 }
 
 // A heartbeat carries the unacknowledged entries, unless heartbeats are empty or the pipeline is
-// full. The consistency check of an empty heartbeat then reveals whether entries were lost.
+// full. Nor does it repeat values that have a size, because their copies for a dead follower would
+// fill the NIC. The consistency check of an empty heartbeat then reveals whether entries were lost.
 void Raft::send_heartbeat(NodeId to, Leader::Progress& follower, Step<Raft>& step) const {
   const bool repeats =
-      !config_.heartbeats_are_empty() && (has_room(follower) || !follower.pipelined);
+      !config_.heartbeats_are_empty() &&
+      (has_room(follower, step) || (!follower.pipelined && step.value_size() == 0));
   send_entries(to, follower, step, repeats ? Carry::entries : Carry::none);
 }
 
@@ -213,8 +220,7 @@ AppendEntries Raft::request_for(const Leader::Progress& follower, Carry carry,
   }
   request.previous_term = log_.term_at(request.previous_index);
   if (follower.next_index <= log_.last_index() && carry == Carry::entries) {
-    request.entries =
-        log_.from(follower.next_index, config_.entries_per_message(step.value_size()));
+    request.entries = log_.from(follower.next_index, config_.commands_per_batch(step.value_size()));
   }
   const LogIndex last_sent{request.previous_index.value + request.entries.size()};
   request.commit_index = commit_index_to_send(last_sent);
@@ -279,9 +285,9 @@ void Raft::receive(NodeId from, const AppendReply& reply, Step<Raft>& step) {
 // that still wait for the leader's disk do not count.
 bool Raft::lacks_entries(const Leader::Progress& follower, const AppendReply& reply,
                          const Step<Raft>& step) const {
-  return config_.heartbeats_are_empty() && follower.waiting &&
-         reply.match_index == reply.previous_index && reply.match_index == follower.match_index &&
-         follower.match_index < last_released(step);
+  return (config_.heartbeats_are_empty() || (!follower.pipelined && step.value_size() > 0)) &&
+         follower.waiting && reply.match_index == reply.previous_index &&
+         reply.match_index == follower.match_index && follower.match_index < last_released(step);
 }
 
 // 5.3: "After a rejection, the leader decrements nextIndex and retries the AppendEntries RPC."

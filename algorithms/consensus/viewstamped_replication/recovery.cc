@@ -50,7 +50,7 @@ void ViewstampedReplication::receive(NodeId from, const Recovery& recovery, Step
   if (recovery.nonce < incarnation) return;  // sent after an earlier crash
   incarnation = recovery.nonce;
   RecoveryResponse response{view_, recovery.nonce, std::nullopt, incarnations_};
-  if (may_supply_log(step.self(), view_, step)) response.state = full_state();
+  if (may_supply_log(step.self(), view_, step)) response.state = full_state(step);
   step.send(from, std::move(response));
 }
 
@@ -168,10 +168,10 @@ void ViewstampedReplication::receive(NodeId from, const GetState& request, Step_
   if (!is_normal || request.view != view_ || request.op > log_.last()) return;
   const OpNumber start = std::max(request.op, log_.base);
   const auto covered = static_cast<std::ptrdiff_t>(start.value - request.op.value);
-  if (covered > std::ssize(trailing_)) return step.send(from, NewState{view_, full_state()});
+  if (covered > std::ssize(trailing_)) return step.send(from, NewState{view_, full_state(step)});
   viewstamped_replication::Log rest{request.op, log_.after(start)};
   rest.entries.insert(rest.entries.begin(), trailing_.end() - covered, trailing_.end());
-  step.send(from, NewState{view_, {rest, std::nullopt, commit_}});
+  step.send(from, NewState{view_, transfer_of(std::move(rest), step)});
 }
 
 void ViewstampedReplication::receive(NodeId from, const NewState& given, Step_& step) {
@@ -201,8 +201,34 @@ void ViewstampedReplication::receive(NodeId from, const SnapshotChunk& chunk, St
 }
 
 // The whole log, with the checkpoint that precedes it.
-Transfer ViewstampedReplication::full_state() const {
-  return {log_, log_.base ? std::optional(checkpoint_) : std::nullopt, commit_};
+Transfer ViewstampedReplication::full_state(const Step_& step) const {
+  Transfer state = transfer_of(log_, step);
+  if (log_.base) state.checkpoint = checkpoint_;
+  return state;
+}
+
+// The paper notes in 5.3 that whole logs make large messages, and that a receiver needs only the
+// requests that it lacks. So a log beyond max_batch_bytes travels without its values.
+Transfer ViewstampedReplication::transfer_of(viewstamped_replication::Log log,
+                                             const Step_& step) const {
+  const bool is_too_large = log.entries.size() > config_.max_values(step.value_size());
+  return {std::move(log), std::nullopt, commit_, is_too_large};
+}
+
+// Returns the bytes that this replica must download before it can use the state; see download.h.
+std::uint64_t ViewstampedReplication::bytes_lacking(const Transfer& state,
+                                                    const Step_& step) const {
+  const bool needs_checkpoint = state.checkpoint && state.log.base > commit_;
+  std::uint64_t bytes =
+      needs_checkpoint ? config_.data_of(*state.checkpoint, step.value_size()) : 0;
+  if (!state.omits_values) return bytes;
+  for (OpNumber op = std::max(commit_, state.log.base).next(); op <= state.log.last();
+       op = op.next()) {
+    const Request& request = state.log[op];
+    if (request.command.carries_value() && (op > log_.last() || log_[op] != request))
+      bytes += step.value_size();
+  }
+  return bytes;
 }
 
 // Becomes a backup in `view`, with the log of that view.

@@ -53,8 +53,13 @@ struct Transfer {
   Log log;
   std::optional<StateMachine> checkpoint;  // at log.base
   OpNumber commit;
+  bool omits_values = false;  // See fold_unless_left_out().
   friend bool operator==(const Transfer&, const Transfer&) = default;
-  BALLAST_DESCRIBE(Transfer, log, checkpoint, commit);
+  static constexpr std::string_view name = "Transfer";
+  static constexpr auto fields =
+      Fields{field("log", &Transfer::log), field("checkpoint", &Transfer::checkpoint),
+             field("commit", &Transfer::commit)};
+  friend void fold(Fingerprint& f, const Transfer& transfer) { fold_unless_left_out(f, transfer); }
 };
 
 // How often each member is known to have started: the crash vector of Michael et al., "Recovering

@@ -59,7 +59,7 @@ void ViewstampedReplication::agree_to_view_change(NodeId from, Step_& step) {
 
 void ViewstampedReplication::do_view_change(Step_& step) {
   const NodeId primary = primary_of(view_, step);
-  DoViewChange change{view_, last_normal_, full_state(), incarnations_};
+  DoViewChange change{view_, last_normal_, full_state(step), incarnations_};
   if (primary == step.self()) return receive(primary, change, step);
   step.send(primary, std::move(change));
 }
@@ -133,7 +133,7 @@ void ViewstampedReplication::start_view(Step_& step) {
   enter(view_, step);
   commit_up_to(std::min(committed, log_.last()), step);
   if (commit_ < log_.last()) step.reach(Goal::uncommitted_taken_over);
-  step.broadcast(StartView{view_, full_state()});
+  step.broadcast(StartView{view_, full_state(step)});
   advance_commit(step);
 }
 

@@ -179,8 +179,8 @@ void ViewstampedReplication::prepare_waiting(Step_& step) {
     Primary& primary = std::get<Primary>(role_);
     std::vector<Request>& waiting = primary.waiting;
     if (waiting.empty() || !primary.in_flight.has_room(commit_, config_)) return;
-    const auto size =
-        static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(config_.max_batch, waiting.size()));
+    const auto size = static_cast<std::ptrdiff_t>(
+        std::min<std::uint64_t>(config_.commands_per_batch(step.value_size()), waiting.size()));
     std::vector<Request> bundle(waiting.begin(), waiting.begin() + size);
     waiting.erase(waiting.begin(), waiting.begin() + size);
     if (size > 1) step.reach(Goal::batch_filled);

@@ -128,7 +128,8 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   void adapt_defaults(const CpuCosts& cpu) override { adapt_flow(cpu); }
   void vary(Stream& random, Duration round_trip) override;
   void notes(const Peers& peers, Notes notes) const override {
-    note_slow_catch_up(max_repeated(*this), "commit_interval", commit_interval, peers, notes);
+    note_slow_catch_up(max_repeated(*this, peers.value_size), "view_change_timeout",
+                       view_change_timeout.min, peers, notes);
     if (!lease) notes.unused({"drift_ppm"}, "lease is null, and only a lease relies on clocks");
   }
   std::vector<TimeoutOption> timeouts(const Peers&) const override {
@@ -269,7 +270,11 @@ class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
   const viewstamped_replication::Transfer* recovered_state(
       const viewstamped_replication::Recovering& recovering, Term view, Step_& step) const;
   virtual void ask_for_state(NodeId from, Term view, Step_& step);
-  viewstamped_replication::Transfer full_state() const;
+  viewstamped_replication::Transfer full_state(const Step_& step) const;
+  viewstamped_replication::Transfer transfer_of(viewstamped_replication::Log log,
+                                                const Step_& step) const;
+  std::uint64_t bytes_lacking(const viewstamped_replication::Transfer& state,
+                              const Step_& step) const;
   void adopt(const viewstamped_replication::Transfer& state, Term view, Step_& step);
   void join(const viewstamped_replication::Transfer& state, Term view, Step_& step);
   void receive(NodeId from, const GetChunk& request, Step_& step);
@@ -278,9 +283,9 @@ class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
   template <class Offer>
   bool has_data(NodeId from, const Offer& offer, const viewstamped_replication::Transfer& state,
                 Step_& step) {
-    if (!state.checkpoint || state.log.base <= commit_) return true;
-    const std::uint64_t bytes = config_.data_of(*state.checkpoint, step.value_size());
-    return download_.has_data(from, offer, state.log.base.value, bytes, config_, step);
+    const viewstamped_replication::OpNumber end =
+        state.omits_values ? state.log.last() : state.log.base;
+    return download_.has_data(from, offer, end.value, bytes_lacking(state, step), config_, step);
   }
   virtual void restore(const StateMachine& checkpoint);
   void merge(const viewstamped_replication::Incarnations& incarnations);

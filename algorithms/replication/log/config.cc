@@ -136,7 +136,8 @@ void ReplicaConfig::notes(const Peers& peers, Notes notes) const {
   if (!waits_for_all()) notes.unused({"unclean_election"}, why + "it has no in-sync set");
   if (!waits_for_all() && min_replicas_to_write == 0)
     notes.unused({"max_lag"}, why + "it has no in-sync set");
-  note_slow_catch_up(max_batch, "detector.interval", detector.interval, peers, notes);
+  note_slow_catch_up(commands_per_batch(peers.value_size), "detector.interval", detector.interval,
+                     peers, notes);
   detector.notes(notes.within("detector", detector, ReplicaConfig{}.detector), peers.has_detector);
 }
 

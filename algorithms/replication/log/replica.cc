@@ -187,7 +187,11 @@ void Replica::ship(Follower& follower, Step<Replica>& step) {
     // Kafka's followers pull: each fetch gets one response. The other schemes stream.
     if (config_.scheme == Scheme::in_sync_replicas && follower.sent > follower.stored) return;
     const LogIndex after = follower.sent;
-    follower.sent = std::min(last(), LogIndex{after.value + config_.max_batch});
+    if (!follower.awaited && after < commit_ &&
+        !config_.may_catch_up_further(after.value - follower.stored.value, step))
+      return;
+    follower.sent =
+        std::min(last(), LogIndex{after.value + config_.commands_per_batch(step.value_size())});
     follower.in_flight.add(follower.sent);
     step.send(follower.node, batch_of(after, follower.sent));
   }
@@ -196,7 +200,8 @@ void Replica::ship(Follower& follower, Step<Replica>& step) {
 // Repeats a batch that a later one has overtaken, once.
 void Replica::fill_gap(Follower& follower, LogIndex gap_end, Step<Replica>& step) const {
   if (gap_end <= follower.stored || follower.repeated > follower.stored) return;
-  follower.repeated = std::min(gap_end, LogIndex{follower.stored.value + config_.max_batch});
+  follower.repeated = std::min(
+      gap_end, LogIndex{follower.stored.value + config_.commands_per_batch(step.value_size())});
   step.send(follower.node, batch_of(follower.stored, follower.repeated));
 }
 

@@ -50,7 +50,7 @@ class SnapshotSize(Case):
 
     def under_load(self, algorithm, code, **options):
         """A download takes 3 s, in which the log grows by 90 entries. n3 has missed 270."""
-        scenario = lagging(algorithm, snapshot_size=30_000_000, chunk_size=100_000, **options)
+        scenario = lagging(algorithm, snapshot_size=30_000_000, max_batch_bytes=100_000, **options)
         del scenario["workload"]["stop"]
         self.play(scenario, code, expect={"catch_up_time": "<40s"})
         return self.summary()["metrics"]["catch_up_time_ns"] / 1e9
@@ -93,12 +93,12 @@ class SnapshotSize(Case):
 
     def test_a_lost_chunk_is_fetched_again(self):
         for algorithm in LOGS:
-            scenario = lagging(algorithm, snapshot_size=5_000_000, chunk_size=50_000)
+            scenario = lagging(algorithm, snapshot_size=5_000_000, max_batch_bytes=50_000)
             self.assertLess(self.installs(scenario, network={"loss": "5%"})[0], 8)
 
     def test_a_large_chunk_delays_heartbeats(self):
         for chunk, keeps_leader in (100_000, True), (5_000_000, False):
-            self.play(lagging("raft", snapshot_size=20_000_000, chunk_size=chunk), 0)
+            self.play(lagging("raft", snapshot_size=20_000_000, max_batch_bytes=chunk), 0)
             elections = (self.folder / "out/trace.jsonl").read_text().count('"name":"elected"')
             self.assertEqual(elections == 1, keeps_leader)
 
@@ -116,7 +116,7 @@ class SnapshotSize(Case):
     @pytest.mark.long
     def test_a_slow_download_is_no_violation(self):
         for algorithm in LOGS:
-            scenario = lagging(algorithm, snapshot_size=2_000_000_000, chunk_size=100_000)
+            scenario = lagging(algorithm, snapshot_size=2_000_000_000, max_batch_bytes=100_000)
             self.sweep(scenario, 100, (0, 2), faults=[], duration="4s",
                        workload={"arrivals": {"poisson": "50/s"}})
             self.assertEqual(self.summary()["violated"], 0)

@@ -187,7 +187,7 @@ TEST_CASE("raft 7, Figure 13: InstallSnapshot of a stale term is answered with t
 TEST_CASE("raft 7, Figure 13: a snapshot takes effect with its last chunk") {
   Config config = compacting(Bug{});
   config.snapshot_size = 2500;
-  config.chunk_size = 1024;
+  config.max_batch_bytes = 1024;
   RaftGroup group = lagging(config);
   resend_snapshot(group);
   group.deliver<InstallSnapshot>(n1, n3);
