@@ -2,8 +2,8 @@
 
 #include "sim/check/voters.h"
 #include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/committed_log.h"
 #include "sim/protocol/checking/node_logs.h"
-#include "sim/protocol/checking/per_node.h"
 
 namespace ballast {
 namespace {
@@ -16,7 +16,8 @@ class QuorumLog final : public Checker {
 
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<NodeLogs>();
-    to.subscribe<Committed, SnapshotInstalled, Reconfigured, Elected>(this);
+    commitments_ = to.tracker<Commitments>();
+    to.subscribe<Committed, SnapshotInstalled, Reconfigured>(this);
   }
 
   void on(const Committed& committed, const StatedFact& heard) {
@@ -24,13 +25,14 @@ class QuorumLog final : public Checker {
   }
   void on(const SnapshotInstalled&, const StatedFact& heard) { voters_.hear(heard); }
   void on(const Reconfigured&, const StatedFact& heard) { voters_.hear(heard); }
-  void on(const Elected& elected, const StatedFact& heard) { leads_[heard.node] = elected.term; }
   void crashed(NodeId node, Time /*at*/) override { voters_.forget(node); }
 
  private:
   // By log matching, counting the holders of the last committed entry is enough.
   [[gnu::noinline]] void check(const Committed& committed, const StatedFact& heard) {
-    const Term term = logs_->stated_term(heard.node, committed.index);
+    const Term term = commitments_->is_ahead_of_disk(committed, heard.node)
+                          ? committed.term
+                          : logs_->stated_term(heard.node, committed.index);
     if (by_majority() && voters_.counts_all(heard.node)) {
       std::size_t missing = majority(group_.nodes.size());
       for (const NodeId node : group_.nodes) {
@@ -53,7 +55,7 @@ class QuorumLog final : public Checker {
     // A follower's configuration may be one change behind the one by which the leader has counted.
     // So a follower is wrong only if a whole quorum of its voters lacks the entry (QuorumLogInv).
     // The leader's own fact is judged strictly when it arrives.
-    const bool leads = leads_[heard.node] == committed.term;
+    const bool leads = commitments_->leads(heard.node, committed.term);
     const bool others_can = voters_.is_quorum(Phase::two, others, heard.node);
     if (!holds && !leads && by_majority() && !others_can) return;
     committed_ = committed.index;
@@ -75,8 +77,8 @@ class QuorumLog final : public Checker {
   Group group_;
   Voters voters_;
   NodeLogs* logs_ = nullptr;
-  PerNode<Term> leads_;  // the term of the node's last election
-  LogIndex committed_;   // judged up to here
+  Commitments* commitments_ = nullptr;
+  LogIndex committed_;  // judged up to here
 };
 
 const RegisterCheck<QuorumLog> quorum_log_check({

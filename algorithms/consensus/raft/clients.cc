@@ -105,7 +105,7 @@ bool Raft::owes_reply(const Entry& entry) {
 // machine and returns the result of that execution to the client."
 void Raft::apply(LogIndex index, Step<Raft>& step) {
   const Entry& entry = log_[index];
-  step.observe(Decided{Slot{index.value}, raft::value_of(entry)});
+  observe_with_answers(Decided{Slot{index.value}, raft::value_of(entry)}, step);
   if (!entry.request) return;
   if (raft::is_configuration(entry)) {
     const bool asked = std::holds_alternative<Leader>(role_) && entry.term == term_;
@@ -120,7 +120,7 @@ void Raft::apply(LogIndex index, Step<Raft>& step) {
   // Dissertation 10.2.1: "The leader may even commit an entry before it has been written to its own
   // disk, if a majority of followers have written it to their disks; this is still safe." The reply
   // need not wait for that disk either.
-  if (config_.parallel_writes && std::holds_alternative<Leader>(role_)) {
+  if (is_ahead_of_disk()) {
     step.reply_ahead(entry.request->id, *response);
   } else {
     step.reply(entry.request->id, *response);

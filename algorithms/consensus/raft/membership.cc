@@ -36,7 +36,7 @@ void Raft::forget_changes_after(LogIndex last_kept) {
 
 void Raft::observe_configuration(Step<Raft>& step) const {
   const Configuration& c = configuration();
-  step.observe(Reconfigured{configured_at(), c.voters, c.outgoing, c.learners});
+  observe_with_answers(Reconfigured{configured_at(), c.voters, c.outgoing, c.learners}, step);
 }
 
 // --- Quorums -----------------------------------------------------------------------------------

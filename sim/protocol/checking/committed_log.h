@@ -64,12 +64,12 @@ class Commitments final : public FactListener {
 
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<NodeLogs>();
-    to.subscribe<Committed, SnapshotInstalled>(this);
+    to.subscribe<Committed, SnapshotInstalled, Elected>(this);
   }
 
   // A Committed is notable if the committed log grows, or if the node's commit index falls.
   Notable on(const Committed& committed, const StatedFact& heard) {
-    grew_ = known_.learn(heard, logs_->of(heard.node));
+    grew_ = known_.learn(heard, log_with(committed, heard.node));
     Latest& latest = latest_[heard.node];
     fell_ = committed.index < latest.index;
     if (fell_) previous_ = latest;
@@ -79,8 +79,18 @@ class Commitments final : public FactListener {
   void on(const SnapshotInstalled& installed, const StatedFact& heard) {
     logs_->fill_snapshot(heard.node, installed, known_.log());
   }
+  void on(const Elected& elected, const StatedFact& heard) {
+    elected_in_[heard.node] = elected.term;
+  }
   void crashed(NodeId node, Time /*at*/) override { latest_[node] = {}; }
 
+  // Whether this is the term of the node's last election.
+  bool leads(NodeId node, Term term) { return term && elected_in_[node] == term; }
+  // Whether the node, as the leader, commits entries that its own disk still lacks (Ongaro 2014,
+  // 10.2.1). Its earlier log was durable when it asked for votes, so they are of its own term.
+  bool is_ahead_of_disk(const Committed& committed, NodeId node) {
+    return committed.index > logs_->of(node).last_index() && leads(node, committed.term);
+  }
   const CommittedLog& known() const { return known_; }
   LogIndex commit_index(NodeId node) { return latest_[node].index; }
   // Whether the Committed that is being heard made the committed log grow.
@@ -89,8 +99,15 @@ class Commitments final : public FactListener {
   const Latest* fell_from() const { return fell_ ? &previous_ : nullptr; }
 
  private:
+  const ShadowLog& log_with(const Committed& committed, NodeId node) {
+    const ShadowLog* of_follower =
+        is_ahead_of_disk(committed, node) ? logs_->find(committed.index, committed.term) : nullptr;
+    return of_follower != nullptr ? *of_follower : logs_->of(node);
+  }
+
   NodeLogs* logs_ = nullptr;
   PerNode<Latest> latest_;
+  PerNode<Term> elected_in_;
   bool grew_ = false;
   bool fell_ = false;
   CommittedLog known_;

@@ -41,6 +41,13 @@ void NodeLogs::on(const SnapshotInstalled& installed, const StatedFact& heard) {
   node.first_stated = installed.index;
 }
 
+const ShadowLog* NodeLogs::find(LogIndex index, Term term) const {
+  for (const Node& node : nodes_) {
+    if (node.log.term_at(index) == term) return &node.log;
+  }
+  return nullptr;
+}
+
 void NodeLogs::fill_snapshot(NodeId node, const SnapshotInstalled& installed,
                              const ShadowLog& committed) {
   nodes_[node].log.install(installed.index, installed.term, committed);

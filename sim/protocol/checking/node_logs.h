@@ -34,6 +34,8 @@ class NodeLogs final : public FactListener {
 
   // The whole log. Entries that a snapshot covers have term 0 until fill_snapshot() supplies them.
   const ShadowLog& of(NodeId node) { return nodes_[node].log; }
+  // Returns the log of any node that has this entry, or null.
+  const ShadowLog* find(LogIndex index, Term term) const;
   void fill_snapshot(NodeId node, const SnapshotInstalled& installed, const ShadowLog& committed);
 
  private:

@@ -56,7 +56,10 @@ inline void CatchUpTracker::record_wait(const Replica& replica, Time now) {
   if (is_unordered()) {
     replica.stored = stored;  // It counts only if the group states a commit later.
   } else {
-    move(replica, stored, std::min(replica.applied, stored.second), now);
+    // A leader may have committed beyond its own disk, so only a shorter log takes entries away.
+    const bool has_grown = stored.second > replica.stored.second;
+    move(replica, stored, has_grown ? replica.applied : std::min(replica.applied, stored.second),
+         now);
   }
 }
 
