@@ -157,7 +157,7 @@ struct RollingRestart {
       field("wait_until", &RollingRestart::wait_until,
             "The next stop waits until the node has started; is ready (a real server meets its "
             "`ready`, a node without a disk has recovered); or has also caught up (it has the "
-            "entries that were committed before its start, and needs no snapshot)."),
+            "entries that were committed more than a round trip ago, and needs no snapshot)."),
       field("wait", &RollingRestart::wait, "A fixed wait that follows `wait_until`.").at_least(0),
       field("version", &RollingRestart::version,
             "As for `stop`. This makes it a rolling upgrade.")};

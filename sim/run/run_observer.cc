@@ -6,6 +6,7 @@
 #include "sim/protocol/host/effects.h"
 #include "sim/run/faults.h"
 #include "sim/run/liveness/core.h"
+#include "sim/run/round_trip.h"
 #include "sim/scenario/stores.h"
 #include "sim/scenario/tiers.h"
 
@@ -96,7 +97,8 @@ RunObserver::RunObserver(const Scenario& scenario, const RunDemands& demands,
   }
   group_of_.insert(group_of_.end(), scenario.client_count(), client_group_);
   executed_by_node_.resize(group_of_.size());
-  for (const Voters& each : voters_) catch_ups_.emplace_back(each.members());
+  const Duration usual_lag = round_trip(scenario);
+  for (const Voters& each : voters_) catch_ups_.emplace_back(each.members(), usual_lag);
 }
 
 RunObserver::RunObserver(const RunObserver& original, FaultInjector& injector)
@@ -122,9 +124,9 @@ void RunObserver::ignore_catch_ups_after(Time end) {
 }
 
 // No node lacks anything of an empty log. But a program that shows no entry may only be silent.
-bool RunObserver::has_caught_up(NodeId node) const {
+bool RunObserver::has_caught_up(NodeId node, Time now) const {
   const std::size_t group = group_of(node);
-  if (!catch_ups_[group].is_empty()) return catch_ups_[group].has_recovered(node);
+  if (!catch_ups_[group].is_empty()) return catch_ups_[group].has_caught_up(node, now);
   return group < scenario_.groups.size() && scenario_.groups[group].traits().replicates_log;
 }
 

@@ -126,8 +126,8 @@ class RunObserver final : public Observer {
   const std::vector<CatchUpTracker>& catch_ups() const { return catch_ups_; }
   // Leaves the waits for entries that begin after this time out of catch_ups().
   void ignore_catch_ups_after(Time end);
-  // Whether a node that has been started again has what it missed of its group's log.
-  bool has_caught_up(NodeId node) const;
+  // Whether the node has caught up with its group's log; see CatchUpTracker.
+  bool has_caught_up(NodeId node, Time now) const;
   std::uint64_t elections() const { return leaders().elections(); }
   // These count the decided slots or executed commands, of all groups or of one.
   std::uint64_t decisions() const;

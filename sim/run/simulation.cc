@@ -53,7 +53,7 @@ void Simulation::inject_faults() {
   injector.act(world);
   if (injector.rollouts().empty()) return;
   std::vector<NodeId> behind = injector.nodes_to_catch_up();
-  std::erase_if(behind, [this](NodeId node) { return observer.has_caught_up(node); });
+  std::erase_if(behind, [this](NodeId node) { return observer.has_caught_up(node, world.now()); });
   injector.continue_rollouts(world, behind);
 }
 

@@ -1,7 +1,23 @@
 """Recomputes catch_up_time from a trace, by its definition in the guide."""
 
 
-def catch_up_time(trace, end, members, group):
+def catch_up_time(trace, summary, members, group):
+    end, round_trip = summary["time"], summary["round_trip_ns"]
+    lives = waits_by_life(trace, end, members, group)
+    return max((caught_up_at(until, waits, round_trip) - since
+                for waits in lives for _, since, until in waits), default=None)
+
+
+def caught_up_at(now, waits, round_trip):
+    """Returns when a node that gets an entry now has caught up. For each entry, `waits` has the
+    time of its commit, and those from and until which the node lacked it."""
+    while later := [until for commit, since, until in waits
+                    if commit < now - round_trip and since <= now < until]:
+        now = max(later)
+    return now
+
+
+def waits_by_life(trace, end, members, group):
     trace = [each for each in trace if each["node"] in members]
     stated = {each["name"] for each in trace if each["what"] == "stated"}
     if stated & {"committed", "executed", "write_acknowledged"}:
@@ -17,13 +33,14 @@ def of_unordered_log(trace, end, members, fact, key):
     for each in trace:
         if each["what"] == "stated" and each["name"] == fact:
             learnt.setdefault(each["fields"][key], {}).setdefault(each["node"], each["time"])
-    waits = []
+    lives = []
     for node in members:
         boots, crashes = ([each["time"] for each in trace if (each["node"], each["what"]) == (
             node, what)] for what in ("booted", "crashed"))
-        waits += [min(times.get(node, end), stop) - max(min(times.values()), start)
-                  for start, stop in zip(boots, crashes + [end]) for times in learnt.values()]
-    return max(waits, default=None)
+        lives += [[(min(times.values()), max(min(times.values()), start),
+                    min(times.get(node, end), stop)) for times in learnt.values()]
+                  for start, stop in zip(boots, crashes + [end])]
+    return lives
 
 
 def of_ordered_log(trace, end, members, group):
@@ -43,9 +60,10 @@ def of_ordered_log(trace, end, members, group):
             elif what == "crashed":
                 lives[-1]["end"] = now
             elif fact in ("appended", "truncated"):
+                if index <= max(log, default=0):  # A leader may commit ahead of its own disk.
+                    applied = min(applied, index)
                 log = {i: term for i, term in log.items() if i <= index}
                 log |= {index: fields["term"]} if fact == "appended" else {}
-                applied = min(applied, index)
             elif installs:
                 log, applied = {}, index
                 lives[-1]["installs"].add(now)
@@ -72,7 +90,7 @@ def of_ordered_log(trace, end, members, group):
 
     def wait(life, commit, lost_at):
         since, began = max(commit[0], life["start"]), None
-        longest, states = 0, life["states"]
+        last, states = (since, since), life["states"]
         for now, log, applied in states[sum(each[0] <= since for each in states) - 1:]:
             needed = commit
             if began is not None and now in life["installs"]:
@@ -80,6 +98,6 @@ def of_ordered_log(trace, end, members, group):
             if applied < needed[1] and log.get(needed[1]) != needed[2]:
                 began = since
             elif began is not None:
-                longest, began = min(now, lost_at) - began, None
-        return longest if began is None else min(life["end"], lost_at) - began
-    return max((wait(life, *entry) for life in lives for entry in entries), default=None)
+                last, began = (began, min(now, lost_at)), None
+        return commit[0], *(last if began is None else (began, min(life["end"], lost_at)))
+    return [[wait(life, *entry) for entry in entries] for life in lives]

@@ -50,7 +50,7 @@ def test_the_value_follows_from_the_trace(log, number):
     summary = run(log, *faults, seed=number, code=(0, 2))
     trace = [json.loads(line) for line in pathlib.Path("out/trace.jsonl").read_text().splitlines()]
     assert summary["metrics"]["catch_up_time_ns"] == catch_up_time(
-        trace[1:], summary["time"], ["n1", "n2", "n3"], log)
+        trace[1:], summary, ["n1", "n2", "n3"], log)
 
 
 @LOGS
@@ -66,6 +66,20 @@ def test_a_rolling_restart_waits_for_the_log(log):
         "nodes": [2, 3], "order": "descending", "down": "300ms", "wait_until": "caught_up"}}
     run(log, restart, duration="8s")
     require_reason(run(log, CUT, restart, code=2), "rolling_restart_unfinished", remaining=1)
+
+
+def test_over_a_busy_link_the_entries_of_the_meantime_count_too():
+    raft = {"algorithm": "raft", "config": {"election_timeout": ["2s", "3s"], "heartbeat": "500ms"}}
+    busy = {"duration": "60s", "nic": {"bandwidth": "100Mbit/s", "backlog": None},
+            "network": {"latency": "200us", "transport": "tcp"},
+            "workload": {"start": "4s", "arrivals": {"periodic": "45/s"}, "value_size": 100_000,
+                         "operations": {"write": 1}, "timeout": "20s", "retry_after": None}}
+    # The link has 28 Mbit/s to spare for the 36 Mbit/s of five seconds.
+    summary = run(raft, {"at": "5s", "crash": "follower", "for": "5s"}, **busy)
+    assert summary["metrics"]["catch_up_time_ns"] > 0.9 * 5e9 * 36 / 28
+    restart = {"nodes": "db", "order": "leader_last", "down": "5s", "wait_until": "caught_up"}
+    summary = run(raft, {"at": "5s", "rolling_restart": restart}, **busy)
+    assert summary["metrics"]["longest_outage_ns"] < 0.5e9
 
 
 def test_a_snapshot_counts_only_if_the_node_states_it():

@@ -310,7 +310,7 @@ def test_the_catch_up_time_follows_from_a_trace_with_snapshots(number):
         "nodes": {"db": db}, "workload": everyday.draw_workload(chance, "db"), "faults": faults}
     summary = everyday.run(scenario, trace="facts")
     assert summary["metrics"]["catch_up_time_ns"] == catch_up_time(
-        lines_of("trace.jsonl")[1:], summary["time"], ["n1", "n2", "n3"], db)
+        lines_of("trace.jsonl")[1:], summary, ["n1", "n2", "n3"], db)
 
 
 def test_replicas_that_restart_empty_are_behind_although_nobody_writes():
@@ -353,7 +353,7 @@ def test_each_metric_follows_from_the_result_files(number):
         "failover_time_ns": failover_time(summary, failovers, outages, final_downtime,
                                           scenario["nodes"]["db"]["algorithm"])
         if leaders.elections else None,
-        "catch_up_time_ns": catch_up_time(trace, end, leaders.members, scenario["nodes"]["db"]),
+        "catch_up_time_ns": catch_up_time(trace, summary, leaders.members, scenario["nodes"]["db"]),
         "elections": leaders.elections if leaders.elections or leaders.candidacies else None,
         "lost_writes": lost_writes(requests) if has_read else None,
         "messages_per_operation": pytest.approx(messages / successes) if successes else None}

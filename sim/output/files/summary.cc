@@ -14,6 +14,7 @@
 #include "sim/output/text/names.h"
 #include "sim/output/tiers.h"
 #include "sim/run/findings/partial_outages.h"
+#include "sim/run/round_trip.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {
@@ -297,6 +298,7 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
     write_json(w, *outcome.statistics);
   }
   write_metrics(w, scenario, outcome);
+  w.member("round_trip_ns", round_trip(scenario).ns);
   w.member("measured_until", outcome.service.measured_until.ns);
   w.key("open_requests").begin_object();
   w.member("good", static_cast<std::uint64_t>(outcome.service.open_requests.availability.good));

@@ -48,7 +48,7 @@ PlannedRestarts::Awaited PlannedRestarts::awaited_by(const Rollout& rollout) con
     if (run_.world.is_paused(node)) return {"ready", "it was frozen"};
     if (!run_.world.process(node).is_ready()) return {"ready", "it had not become ready again"};
     if (rollout.options().wait_until == RestartGate::caught_up &&
-        !run_.observer.has_caught_up(node)) {
+        !run_.observer.has_caught_up(node, run_.world.now())) {
       if (!run_.observer.catch_ups()[run_.observer.group_of(node)].is_empty())
         return {"caught_up", "it had not caught up"};
       return {"log", "its group had stated no committed entry; use wait_until ready"};

@@ -102,9 +102,9 @@ class CatchUpTime final : public RunMetric {
 const RegisterMetric<CatchUpTime> catch_up_time_metric(
     {.info = {.name = "catch_up_time",
               .unit = MetricUnit::duration,
-              .summary = "The longest time for which a running member of a replicated log lacked a "
-                         "committed entry. A snapshot that leaves the member behind does not end "
-                         "that time; the next entry that it gets from the log does.",
+              .summary = "The longest time from when a running member of a replicated log lacked a "
+                         "committed entry until it had caught up: it got an entry from the log, "
+                         "and then lacked none that was committed more than a round trip earlier.",
               // In one run of fifty, a replica may wait hundreds of times as long as usual.
               .is_heavy_tailed = true,
               .shown = MetricShown::on_request},

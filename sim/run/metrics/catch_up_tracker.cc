@@ -6,7 +6,8 @@
 
 namespace ballast {
 
-CatchUpTracker::CatchUpTracker(const std::vector<NodeId>& nodes) {
+CatchUpTracker::CatchUpTracker(const std::vector<NodeId>& nodes, Duration round_trip)
+    : round_trip_(round_trip) {
   replicas_.reserve(nodes.size());
   for (const NodeId node : nodes) replicas_.push_back({node});
 }
@@ -25,12 +26,22 @@ inline bool CatchUpTracker::is_behind(const Replica& replica) const {
          replica.is_member;
 }
 
+auto CatchUpTracker::first_missing(const Replica& replica) const
+    -> std::vector<Commit>::const_iterator {
+  return std::ranges::partition_point(commits_,
+                                      [&](const Commit& each) { return replica.has(each); });
+}
+
+bool CatchUpTracker::lags_beyond_round_trip(const Replica& replica, Time now) const {
+  if (!is_behind(replica)) return false;
+  const auto oldest = first_missing(replica);
+  return (oldest == commits_.begin() && has_forgotten_commits_) || now - oldest->at > round_trip_;
+}
+
 // REQUIRES is_behind(replica).
 Time CatchUpTracker::behind_since(const Replica& replica) const {
-  if (replica.snapshots > 0) return replica.waits_since;
-  const auto first_missing =
-      std::ranges::partition_point(commits_, [&](const Commit& each) { return replica.has(each); });
-  return std::max(first_missing->at, replica.started_at);
+  if (replica.snapshots > 0 || replica.still_lags) return replica.waits_since;
+  return std::max(first_missing(replica)->at, replica.started_at);
 }
 
 inline void CatchUpTracker::record_wait(const Replica& replica, Time now) {
@@ -41,9 +52,14 @@ inline void CatchUpTracker::record_wait(const Replica& replica, Time now) {
 
 [[gnu::always_inline]] inline void CatchUpTracker::move(Replica& replica, Position stored,
                                                         std::uint64_t applied, Time now) {
-  record_wait(replica, now);
+  const bool was_behind = is_behind(replica);
+  if (was_behind) {
+    replica.waits_since = behind_since(replica);
+    if (replica.waits_since <= end_) longest_ = std::max(longest_, now - replica.waits_since);
+  }
   replica.stored = stored;
   replica.applied = applied;
+  replica.still_lags = was_behind && lags_beyond_round_trip(replica, now);
   replica.has_moved = true;
   replica.is_downloading = false;
   // Entries that come along with a snapshot do not show that the replica can follow the log.
@@ -111,6 +127,8 @@ void CatchUpTracker::hear(NodeId node, const Fact& fact, Time now) {
   if (is_unordered() || source != Source::indexes) {
     for (Replica& each : replicas_) each.applied = each.snapshots = 0;
   }
+  for (Replica& each : replicas_) each.still_lags = false;
+  has_forgotten_commits_ = false;
   source_ = source;
   unordered_ = UnorderedLog(is_unordered() ? replicas_.size() : 0);
   commits_.clear();
@@ -164,6 +182,7 @@ void CatchUpTracker::drop_lost_writes(const Replica& leader, Time now) {
   if (commits_.empty() || !is_lost(commits_.back())) return;
   for (const Replica& each : replicas_) record_wait(each, now);
   std::erase_if(commits_, is_lost);
+  for (Replica& each : replicas_) each.still_lags &= is_behind(each);
 }
 
 // REQUIRES that the node is behind.
@@ -196,7 +215,7 @@ void CatchUpTracker::set_running(NodeId node, bool is_running, Time now) {
   Replica& replica = replica_of(node);
   interrupt_wait(replica, now);
   replica.is_running = is_running;
-  replica.has_moved = replica.is_downloading = false;
+  replica.has_moved = replica.is_downloading = replica.still_lags = false;
   replica.started_at = now;
   replica.snapshots = 0;
 }
@@ -215,6 +234,7 @@ void CatchUpTracker::update_members(const Replica& source, Time now) {
     interrupt_wait(each, now);
     each.is_member = is_member;
     each.started_at = now;
+    each.still_lags = false;
     each.snapshots = 0;
   }
 }
@@ -224,12 +244,16 @@ void CatchUpTracker::update_members(const Replica& source, Time now) {
 void CatchUpTracker::forget_old_commits() {
   Time needed_from = commits_.back().at;
   for (const Replica& each : replicas_) {
-    if (is_behind(each)) needed_from = std::min(needed_from, behind_since(each));
+    if (is_behind(each))
+      needed_from = std::min(needed_from, std::max(first_missing(each)->at, each.started_at));
   }
   const auto needed = std::ranges::partition_point(commits_, [&](const Commit& each) {
     return each.at < needed_from && each.position.second <= commit_index_;
   });
-  if (needed != commits_.begin()) commits_.erase(commits_.begin(), needed - 1);
+  if (needed - commits_.begin() > 1) {
+    commits_.erase(commits_.begin(), needed - 1);
+    has_forgotten_commits_ = true;
+  }
   next_cleanup_size_ = 2 * (commits_.size() + replicas_.size());  // This amortises both scans.
 }
 
@@ -262,9 +286,11 @@ std::vector<CatchUpTracker::Lag> CatchUpTracker::lags() const {
   return all;
 }
 
-bool CatchUpTracker::has_recovered(NodeId node) const {
-  const auto is_recovering = [&](const Lag& lag) { return lag.node == node && lag.is_recovering; };
-  return has_log() && std::ranges::none_of(lags(), is_recovering);
+bool CatchUpTracker::has_caught_up(NodeId node, Time now) const {
+  const Replica& replica = replicas_[index_of(node)];
+  const bool needs_snapshot =
+      is_behind(replica) && (replica.is_downloading || replica.snapshots > 0);
+  return has_log() && !needs_snapshot && !lags_beyond_round_trip(replica, now);
 }
 
 std::uint64_t CatchUpTracker::bytes_held() const {

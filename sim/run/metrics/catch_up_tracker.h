@@ -12,6 +12,11 @@ namespace ballast {
 
 // Follows one group. A replica has an entry once it has stored it, committed it or executed it.
 // An acknowledged write counts as committed, until a leader is elected that lacks it.
+//
+// A replica's *lag* is the age of the oldest committed entry that it lacks. Under load some entry
+// is always on its way, so a replica has caught up when its lag is at most a round trip. Take one
+// that returns after 25 s, over a busy link. When it has those 25 s of writes, it may lack the 14 s
+// of writes that have come meanwhile, and has not caught up.
 class CatchUpTracker {
  public:
   // Describes a running member that lacks a committed entry.
@@ -23,7 +28,7 @@ class CatchUpTracker {
   };
 
   // REQUIRES that the nodes have consecutive numbers.
-  explicit CatchUpTracker(const std::vector<NodeId>& nodes);
+  CatchUpTracker(const std::vector<NodeId>& nodes, Duration round_trip);
 
   // Returns the facts that hear() always needs. It needs Decided only while wants_decisions().
   static FactSet interests();
@@ -44,8 +49,8 @@ class CatchUpTracker {
   // all.
   bool is_in_doubt(Time now) const;
   std::vector<Lag> lags() const;
-  // Whether the group has committed entries, and the node is not recovering; see Lag.
-  bool has_recovered(NodeId node) const;
+  // Whether the group has committed entries, and the node has caught up with them.
+  bool has_caught_up(NodeId node, Time now) const;
   // Estimates the memory that grows with the run; see World::bytes_held().
   std::uint64_t bytes_held() const;
 
@@ -72,7 +77,8 @@ class CatchUpTracker {
     bool has_moved = false;  // It has stated a position since it booted.
     bool is_downloading = false;
     Time started_at = {};  // It has been a running member since then.
-    // These describe a wait that snapshots have not ended.
+    // These describe a wait that snapshots and old entries have not ended.
+    bool still_lags = false;
     std::uint64_t snapshots = 0;
     Time waits_since = {};
     Time installed_at = {};
@@ -97,6 +103,8 @@ class CatchUpTracker {
   void interrupt_wait(const Replica& replica, Time now);
   void store(Replica& replica, Position stored, Time now);
   bool is_behind(const Replica& replica) const;
+  std::vector<Commit>::const_iterator first_missing(const Replica& replica) const;
+  bool lags_beyond_round_trip(const Replica& replica, Time now) const;
   Time behind_since(const Replica& replica) const;
   void record_wait(const Replica& replica, Time now);
   void move(Replica& replica, Position stored, std::uint64_t applied, Time now);
@@ -105,12 +113,14 @@ class CatchUpTracker {
   void update_members(const Replica& source, Time now);
   void forget_old_commits();
 
+  Duration round_trip_;
   Source source_ = Source::none;
   UnorderedLog unordered_;
   std::vector<Replica> replicas_;
-  std::vector<Commit> commits_;     // Both the positions and the times ascend.
-  std::uint64_t commit_index_ = 0;  // Later entries are only acknowledged, and may be lost.
-  Term leader_term_;                // This is the highest term that has had a leader.
+  std::vector<Commit> commits_;         // Both the positions and the times ascend.
+  bool has_forgotten_commits_ = false;  // They came before the first of commits_.
+  std::uint64_t commit_index_ = 0;      // Later entries are only acknowledged, and may be lost.
+  Term leader_term_;                    // This is the highest term that has had a leader.
   std::size_t next_cleanup_size_ = 0;
   NodeId committer_;  // It was the first to state the latest commit, and so knows the members.
   std::uint64_t members_ = 0;
