@@ -12,6 +12,7 @@
 #include "sim/base/random.h"
 #include "sim/base/time.h"
 #include "sim/base/wide.h"
+#include "sim/protocol/quorum.h"
 #include "sim/protocol/step.h"
 
 namespace ballast {
@@ -36,6 +37,20 @@ bool answered_again(const StateMachine& machine, const Request& request, Goal ag
   }
   return true;
 }
+
+// Returns the nodes that a change of members refers to, with n1 as the lowest bit. REQUIRES that
+// why_no_change_of_members() is empty.
+inline std::uint64_t nodes_named_by(const Command& command) {
+  const auto number = static_cast<std::uint64_t>(command.value);
+  return command.key == static_cast<std::uint64_t>(Administration::set_voters)
+             ? number
+             : std::uint64_t{1} << (number - 1);
+}
+
+// Says why an operator's command cannot change the members of any replicated log. Returns an empty
+// text if it can.
+std::string_view why_no_change_of_members(const Command& command, std::span<const NodeId> members,
+                                          const QuorumSystem& quorums);
 
 // The most commands in a message that repeats earlier ones. A small batch must not slow a recovery.
 inline std::uint64_t max_repeated(const FlowControl& limits, std::uint64_t value_size) {

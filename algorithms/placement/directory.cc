@@ -92,7 +92,7 @@ void Directory::on_request(const Request& request, Step<Directory>& step) {
   const NodeId server{static_cast<std::uint32_t>(command.value)};
   if (command.operation != Operation::administer || index_of(server) >= members_.size() ||
       (what != Administration::add_voter && what != Administration::remove)) {
-    step.reply(request.id, {Outcome::failed, 0, {}});
+    step.refuse(request.id, "a directory takes only add_voter and remove, for one of its servers");
     return;
   }
   Member changed = member(server);

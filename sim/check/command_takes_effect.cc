@@ -11,21 +11,17 @@ namespace {
 // command was issued. Transfers of the leadership have a check of their own.
 class CommandTakesEffect final : public Duty {
  public:
-  explicit CommandTakesEffect(const Group& group) {
-    for (const NodeId node : group.nodes) {
-      if (node.value <= 64) all_ |= std::uint64_t{1} << (node.value - 1);
-    }
-  }
+  explicit CommandTakesEffect(const Group& group) : all_(Memberships::set_of(group.nodes)) {}
 
   void subscribe(Subscriptions& to) override {
     memberships_ = to.tracker<Memberships>();
-    to.subscribe<CommandAccepted, Reconfigured, VotersChanged, Elected>(this);
+    to.subscribe<CommandAnswered, Reconfigured, VotersChanged, Elected>(this);
   }
   void on(const Elected&, const StatedFact&) { has_voters_ = true; }
   void on(const Reconfigured&, const StatedFact& heard) { note_membership(heard); }
   void on(const VotersChanged&, const StatedFact& heard) { note_membership(heard); }
-  void on(const CommandAccepted& command, const StatedFact& heard) {
-    if (command.command == Administration::transfer_leadership) return;
+  void on(const CommandAnswered& command, const StatedFact& heard) {
+    if (command.outcome != Outcome::ok || !changes_members(command.command)) return;
     any_accepted_ = true;
     bool done = fulfils(memberships_->of(heard.node), command);
     for (const auto& [at, membership] : stated_)
@@ -50,27 +46,16 @@ class CommandTakesEffect final : public Duty {
     std::erase_if(open_, [&](const auto& each) { return fulfils(membership, each.second); });
   }
 
-  bool fulfils(const Memberships::Stated& membership, const CommandAccepted& command) const {
-    const std::uint64_t voters = membership.voters == 0 ? all_ : membership.voters;
-    const NodeId node{static_cast<std::uint32_t>(command.value)};
-    switch (command.command) {
-      case Administration::add_learner:
-        return membership.is_member(node);
-      case Administration::add_voter:
-        return Memberships::has(voters, node);
-      case Administration::remove:
-        return !Memberships::has(voters | membership.learners, node);
-      default:
-        return voters == static_cast<std::uint64_t>(command.value);
-    }
+  bool fulfils(const Memberships::Stated& membership, const CommandAnswered& command) const {
+    return membership.fulfils(command.command, command.value, all_);
   }
 
-  std::uint64_t all_ = 0;
+  std::uint64_t all_;
   Memberships* memberships_ = nullptr;
   bool has_voters_ = false;  // other groups give the commands another meaning
   bool any_accepted_ = false;
   std::vector<std::pair<Time, Memberships::Stated>> stated_;
-  std::vector<std::pair<NodeId, CommandAccepted>> open_;
+  std::vector<std::pair<NodeId, CommandAnswered>> open_;
 };
 
 const RegisterCheck<CommandTakesEffect> command_takes_effect_check({

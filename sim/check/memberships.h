@@ -15,10 +15,36 @@ class Memberships final : public FactListener {
     // Without any voters in the fact, the whole group votes.
     bool is_voter(NodeId node) const { return voters == 0 || has(voters | outgoing, node); }
     bool is_member(NodeId node) const { return is_voter(node) || has(learners, node); }
+
+    // Whether this is what the command asks for, in the group of the nodes `all`. REQUIRES
+    // changes_members(command).
+    bool fulfils(Administration command, std::int64_t value, std::uint64_t all) const {
+      const std::uint64_t present_voters = voters == 0 ? all : voters;
+      const NodeId node{static_cast<std::uint32_t>(value)};
+      switch (command) {
+        case Administration::add_learner:
+          return is_member(node);
+        case Administration::add_voter:
+          return has(present_voters, node);
+        case Administration::remove:
+          return !has(present_voters | learners, node);
+        default:
+          return present_voters == static_cast<std::uint64_t>(value);
+      }
+    }
   };
 
   static bool has(std::uint64_t set, NodeId node) {
     return node.value - 1 < 64 && (set >> (node.value - 1) & 1) != 0;
+  }
+
+  // Leaves out the nodes beyond n64, which no set can hold.
+  static std::uint64_t set_of(const std::vector<NodeId>& nodes) {
+    std::uint64_t set = 0;
+    for (const NodeId node : nodes) {
+      if (node.value <= 64) set |= std::uint64_t{1} << (node.value - 1);
+    }
+    return set;
   }
 
   void subscribe(Subscriptions& to) override {

@@ -17,9 +17,10 @@ class TransferSucceeds final : public Duty {
 
   void subscribe(Subscriptions& to) override {
     memberships_ = to.tracker<Memberships>();
-    to.subscribe<CommandAccepted, Campaigned, Elected>(this);
+    to.subscribe<CommandAnswered, Campaigned, Elected>(this);
   }
-  void on(const CommandAccepted& accepted, const StatedFact& heard) {
+  void on(const CommandAnswered& accepted, const StatedFact& heard) {
+    if (accepted.outcome != Outcome::ok) return;
     const NodeId named{static_cast<std::uint32_t>(accepted.value)};
     if (accepted.command != Administration::transfer_leadership) {
       may_have_other_voters_ = true;

@@ -5,13 +5,12 @@
 #include <iterator>
 #include <utility>
 
+#include "sim/check/memberships.h"
+
 namespace ballast {
 
 bool has_majority(std::uint64_t voters, const std::vector<NodeId>& nodes) {
-  std::uint64_t present = 0;
-  for (const NodeId node : nodes) {
-    if (node.value <= 64) present |= voters & (std::uint64_t{1} << (node.value - 1));
-  }
+  const std::uint64_t present = voters & Memberships::set_of(nodes);
   return static_cast<std::size_t>(std::popcount(present)) >=
          majority(static_cast<std::size_t>(std::popcount(voters)));
 }

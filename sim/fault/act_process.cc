@@ -215,19 +215,20 @@ WakeDelay wake(const FireTimer& fire, FaultContext& context) {
   return std::nullopt;
 }
 
-WakeDelay begin(const Administer& administer, FaultContext& context) {
-  Command command;
-  command.operation = Operation::administer;
-  command.key = static_cast<std::uint64_t>(administer.command);
-  if (administer.node) {
-    const std::vector<NodeId> subjects = nodes_of(*administer.node);
-    // set_voters takes a bit mask in which bit 0 stands for n1. The other commands take the number
-    // of one node.
-    const bool takes_mask = administer.command == Administration::set_voters;
-    for (const NodeId node : subjects) {
-      command.value = takes_mask ? command.value | std::int64_t{1} << (node.value - 1) : node.value;
-    }
+// set_voters takes a bit mask in which bit 0 stands for n1. The other commands take the number of
+// one node.
+std::int64_t Administer::value() const {
+  std::int64_t result = 0;
+  for (const NodeId each : node ? nodes_of(*node) : std::vector<NodeId>{}) {
+    result = command == Administration::set_voters ? result | std::int64_t{1} << (each.value - 1)
+                                                   : each.value;
   }
+  return result;
+}
+
+WakeDelay begin(const Administer& administer, FaultContext& context) {
+  const Command command{Operation::administer, static_cast<std::uint64_t>(administer.command),
+                        administer.value()};
   for (const NodeId node : nodes_of(administer.nodes)) context.world.administer(node, command);
   return std::nullopt;
 }

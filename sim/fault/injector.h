@@ -14,6 +14,20 @@
 
 namespace ballast {
 
+// What became of an operator's command by the end of the scenario's duration.
+//   took_effect  the group has committed the new members, or elected the new leader. If it shows
+//                neither its members nor its leader, an answer with ok counts
+//   refused      an answer has said that it did not take effect
+//   no_effect    it was accepted, but the group does not show its effect
+//   unknown      nobody has accepted or refused it, and the group does not show its effect
+BALLAST_ENUM(CommandOutcome, took_effect, refused, no_effect, unknown);
+
+struct CommandResult {
+  CommandOutcome outcome = CommandOutcome::unknown;
+  std::string reason = {};  // This is empty if it took effect.
+  std::optional<Time> took_effect_at = {};
+};
+
 // Says what became of a fault. If it fired, `fault` has the actual time and explicit nodes.
 struct FaultRecord {
   Fault fault;
@@ -29,6 +43,9 @@ struct FaultRecord {
   std::size_t schedule_index = 0;  // This is set only if the fault has fired.
   std::size_t leader_group = 0;    // This was RoleTracker::leader_group() at that time.
   bool was_held_back = false;      // FaultInjector::suspend() has kept it from firing.
+  // Only the outcome of a run has this, for each fault `administer` that has fired. A sweep's
+  // random commands lack it.
+  std::optional<CommandResult> command = {};
 };
 
 // The progress of one firing of a rolling restart.

@@ -312,13 +312,15 @@ struct Administer {
   Selector nodes;
   Administration command = Administration::transfer_leadership;
   std::optional<Selector> node{};
+  // Returns Command::value. REQUIRES that `node` has been resolved.
+  std::int64_t value() const;
   static constexpr std::string_view name = "administer";
   static constexpr FaultProperties properties{
       .hits_machine = true, .ability = Ability::commands, .instant = true};
   static constexpr std::string_view doc =
       "An operator's action: each node handles an administrative command, as if a client had sent "
-      "it. The response is discarded, and a node that is not the leader does not forward the "
-      "command. Has no duration.";
+      "it. The result says what became of it. Unless the fault is optional, the run is "
+      "inconclusive if the command is refused or never takes effect. Has no duration.";
   static constexpr std::string_view example =
       R"({"nodes": "leader", "command": "remove", "node": 3})";
   static constexpr auto fields =

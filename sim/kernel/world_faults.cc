@@ -93,7 +93,7 @@ void World::administer(NodeId id, const Command& command) {
   event_context().show_command(id, "administer");
   const std::uint64_t message = messaging_.take_message_number();
   const Request request{{NodeId{}, 0, message}, command};
-  pools_.commands.emplace_back(request, now());
+  pools_.commands.push_back({request, id, now()});
   const PayloadRef payload{Pools::request_type, pools_.requests().put(request)};
   pools_.requests().retain(payload.slot, 1);
   scheduler_.schedule(now(), {.kind = Kind::deliver,

@@ -20,12 +20,9 @@ Sentence reconfigured_words(const Reconfigured& f) {
   return words += Sentence(", by entry {}", f.index);
 }
 
-Sentence command_words(const CommandAccepted& f) {
-  const auto value = static_cast<std::uint64_t>(f.value);
-  if (f.command == Administration::set_voters)
-    return {"accepted the command {} {}", f.command, node_set_words(value)};
-  if (value == 0) return {"accepted the command {}", f.command};
-  return {"accepted the command {} {}", f.command, NodeId{static_cast<std::uint32_t>(value)}};
+Sentence answer_words(const CommandAnswered& f) {
+  Sentence words("answered the command {} with {}", command_words(f.command, f.value), f.outcome);
+  return f.reason == Blob() ? words : words += Sentence(": {}", to_text(f.reason));
 }
 
 Sentence promised_words(const Promised& f) {
@@ -195,9 +192,9 @@ const RegisterFact<Reconfigured> reconfigured_fact({
     .in_stories = InStories::always,
 });
 
-const RegisterFact<CommandAccepted> command_accepted_fact({
-    .summary = "The node has answered an operator's command with ok. The simulator states this.",
-    .words = command_words,
+const RegisterFact<CommandAnswered> command_answered_fact({
+    .summary = "The node has answered an operator's command. The simulator states this.",
+    .words = answer_words,
     .is_milestone = true,
 });
 
@@ -383,4 +380,11 @@ const RegisterFact<LockReleased> lock_released_fact({
 });
 
 }  // namespace
+Sentence command_words(Administration command, std::int64_t value) {
+  if (command == Administration::set_voters)
+    return {"{} {}", command, node_set_words(static_cast<std::uint64_t>(value))};
+  if (value == 0) return {"{}", command};
+  return {"{} {}", command, NodeId{static_cast<std::uint32_t>(value)}};
+}
+
 }  // namespace ballast

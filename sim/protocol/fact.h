@@ -132,12 +132,16 @@ struct Reconfigured {
   BALLAST_DESCRIBE_AS("reconfigured", Reconfigured, index, voters, outgoing, learners);
 };
 
-// The node has answered an operator's command with ok. The simulator states this for the node.
-struct CommandAccepted {
+// The node has answered an operator's command. The simulator states this for the node.
+struct CommandAnswered {
   Administration command = Administration::remove;
   std::int64_t value = 0;  // see Command
   Time issued;
-  BALLAST_DESCRIBE_AS("command_accepted", CommandAccepted, command, value, issued);
+  NodeId sent_to;  // The node that answers may be another, such as the leader or a client.
+  Outcome outcome = Outcome::ok;
+  Blob reason = {};  // This is empty unless the node has given one; see Step::refuse().
+  BALLAST_DESCRIBE_AS("command_answered", CommandAnswered, command, value, issued, sent_to, outcome,
+                      reason);
 };
 
 // --- Ballots ------------------------------------------------------------------------------------

@@ -81,6 +81,11 @@ constexpr std::int64_t appended(std::int64_t list, std::int64_t element) {
 //   disable, enable      a balancer sends its member no new requests, or sends them again
 BALLAST_ENUM(Administration, transfer_leadership, add_learner, add_voter, remove, set_voters,
              disable, enable);
+constexpr bool changes_members(Administration command) {
+  return command >= Administration::add_learner && command <= Administration::set_voters;
+}
+// Returns "add_voter n4", or "set_voters n1, n2". `value` is that of the Command.
+Sentence command_words(Administration command, std::int64_t value);
 
 // Identifies a request: client, session, sequence number. A client node holds one or more sessions;
 // a session has at most one request outstanding and numbers its requests from 1. A retry repeats
@@ -171,6 +176,19 @@ struct Response {
   NodeId leader;
   friend constexpr auto operator<=>(const Response&, const Response&) = default;
   BALLAST_DESCRIBE(Response, outcome, value, leader);
+};
+
+// A command that the operator has sent. Its RequestId has no client.
+struct OperatorCommand {
+  Request request;
+  NodeId sent_to;
+  Time issued;
+  std::optional<Outcome> outcome = {};  // This is that of the first answer.
+
+  Administration what() const { return static_cast<Administration>(request.command.key); }
+  bool was_refused() const {
+    return outcome && outcome != Outcome::ok && outcome != Outcome::unknown;
+  }
 };
 
 // A proxy's number for a request that it has taken in.

@@ -32,20 +32,23 @@ CallId StepContext::proxy(NodeId to, const Request& request, Ticket ticket, Conn
 
 void StepContext::reply(const Answer& answer, ReturnPath to, std::vector<Outgoing>& way) {
   if (to.proxy) return send_with_path(*this, Pools::answer_type, to.proxy, answer, to, way);
-  if (!answer.request.client) {
-    for (const auto& [request, issued] : pools->commands) {
-      if (request.id != answer.request || answer.response.outcome != Outcome::ok) continue;
-      const auto command = static_cast<Administration>(request.command.key);
-      append(effects->facts, CommandAccepted{command, request.command.value, issued});
-    }
-    return;
-  }
+  if (!answer.request.client) return answer_operator(answer.request, answer.response.outcome, {});
   if (proxy_calls != nullptr && proxy_calls->is_used()) {
     const auto& receivers = proxy_calls->receivers(answer.request, self, answer.response.outcome);
     for (const ReturnPath& each : receivers) reply(answer, each, way);
     if (!receivers.empty()) return;
   }
   send_with_path(*this, Pools::answer_type, answer.request.client, answer, {}, way);
+}
+
+void StepContext::answer_operator(const RequestId& request, Outcome outcome,
+                                  std::string_view reason) {
+  OperatorCommand* command = pools->command_of(request);
+  if (command == nullptr || command->outcome) return;
+  command->outcome = outcome;
+  append(effects->facts,
+         CommandAnswered{command->what(), command->request.command.value, command->issued,
+                         command->sent_to, outcome, reason.empty() ? Blob() : Blob(reason)});
 }
 
 void StepContext::record_exception(const StepRule& rule) {

@@ -58,6 +58,8 @@ struct StepContext {
   void forward(NodeId to, const Request& request);
   CallId proxy(NodeId to, const Request& request, Ticket ticket, ConnectionId over);
   void reply(const Answer& answer, ReturnPath to, std::vector<Outgoing>& way);
+  // States CommandAnswered, unless the command has an answer already.
+  void answer_operator(const RequestId& request, Outcome outcome, std::string_view reason);
   // Records the current exception as a broken rule: that of a failed ensure(), or else `rule`.
   // Call only in a catch clause.
   void record_exception(const StepRule& rule);
@@ -267,12 +269,19 @@ class Step {
   std::uint64_t timer_key() const { return context_.timer_key; }
 
   // Answers a client, through the proxies that wait for the request, if any. Answering is optional;
-  // without an answer the outcome is unknown. An ok to the operator becomes CommandAccepted.
+  // without an answer the outcome is unknown. One to the operator becomes CommandAnswered.
   // A server that executes each copy of a request passes the return_path() of the copy it answers.
   // The header may say why the request has failed, as in {{queue_full, step.self()}}.
   void reply(RequestId request, Response response, ReturnPath path = {},
              const AnswerHeader& header = {}) {
     context_.reply({request, response, header}, path, context_.effects->sends);
+  }
+
+  // Answers an operator's command with `failed`, or with another outcome but ok. The result of the
+  // run quotes the reason, such as "another change is under way". A client gets only the outcome.
+  void refuse(RequestId request, std::string_view reason, Outcome outcome = Outcome::failed) {
+    request.client ? reply(request, {outcome, 0, {}})
+                   : context_.answer_operator(request, outcome, reason);
   }
 
   // Tells a client of the workload that a streamed answer has begun (job_model.h).

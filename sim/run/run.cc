@@ -8,6 +8,7 @@
 #include "sim/base/text.h"
 #include "sim/run/findings/deciding_defaults.h"
 #include "sim/run/findings/elections.h"
+#include "sim/run/findings/operator_commands.h"
 #include "sim/run/findings/outage_causes.h"
 #include "sim/run/findings/outages.h"
 #include "sim/run/findings/planned_restarts.h"
@@ -52,6 +53,7 @@ class Runner final : public RunExtension {
         reseed_event_(options.reseed ? options.reseed->after_event : never) {
     for (OperationListener* metric : measurement_.listeners()) observer_.listen(*metric);
     if (deciding_defaults_.is_wanted()) observer_.listen(deciding_defaults_);
+    if (operator_commands_.is_wanted()) observer_.listen(operator_commands_);
     if (demands.checks) checks_ = make_run_checks(view());
     for (const auto& check : checks_) {
       if (check->watches() != RunCheck::Watch::nothing) per_event_checks_.push_back(check.get());
@@ -349,6 +351,7 @@ class Runner final : public RunExtension {
         scenario_.length() < scenario_.duration)
       stop_at_cutoff();
     report_.add(planned_restarts_.end_duration());
+    report_.add(operator_commands_.end_duration());
   }
 
   void run_later_phases() {
@@ -442,6 +445,7 @@ class Runner final : public RunExtension {
     all.evidence = std::move(report_.evidence);
     all.add(std::move(report_));
     RunOutcome outcome = counts_of(view());
+    operator_commands_.annotate(outcome.faults);
     outcome.metrics = measurement_.run_metrics(std::move(all.metrics));
     outcome.service = measurement_.service_report();
     outcome.service.slowest = std::move(slowest_);
@@ -470,6 +474,7 @@ class Runner final : public RunExtension {
   std::vector<std::unique_ptr<RunCheck>> checks_;
   std::vector<RunCheck*> per_event_checks_;
   PlannedRestarts planned_restarts_{view()};
+  OperatorCommands operator_commands_{view()};
   DecidingDefaults deciding_defaults_{view()};
   // Scenario::until cuts the run short at this time. Without it, this is Time::max().
   const Time cutoff_time_;

@@ -223,6 +223,13 @@ void require_success_of_each_operation(const Workload& workload, const RunOutcom
                                        Report& report) {
   for (const Operation operation : operations_of(workload)) {
     const OperationTally tally = outcome.operations.of_kind(operation);
+    // As with the fault `administer`, a scripted command that has failed has tested nothing.
+    if (operation == Operation::administer && tally.ok > 0 && tally.ok < tally.invoked) {
+      report.mark_too_little_work(
+          {"command_failed",
+           formatted("{} of the {} in workload.script failed; the fault \"administer\" says why",
+                     tally.invoked - tally.ok, counted(tally.invoked, "command"))});
+    }
     if (tally.ok > 0) continue;
     const std::string_view name = name_of(operation);
     report.mark_too_little_work(

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "algorithms/consensus/multi_paxos/multi_paxos.h"
+#include "algorithms/consensus/replica.h"
 
 namespace ballast::multi_paxos {
 
@@ -51,50 +52,39 @@ void MultiPaxos::install_configurations(std::vector<Configuration> known, Step<M
   }
 }
 
-// The set of voters that a command results in; nothing if the command is invalid.
-std::optional<std::uint64_t> MultiPaxos::voters_after(const Command& command,
-                                                      std::span<const NodeId> members) const {
-  if (members.back().value > Configuration::most) return std::nullopt;
-  // Quorum systems other than majorities need a fixed membership.
-  if (!std::holds_alternative<quorum::Majority>(config_.quorums)) return std::nullopt;
-  if (command.key >= enumerators(Administration{}).size()) return std::nullopt;
-  const std::uint64_t everybody = set_of(members);
-  std::uint64_t voters = configurations_.empty() ? everybody : configurations_.back().voters;
+// Returns an empty text if the command is valid.
+std::string_view MultiPaxos::why_invalid(const Command& command,
+                                         std::span<const NodeId> members) const {
+  if (const auto why = why_no_change_of_members(command, members, config_.quorums); !why.empty())
+    return why;
+  if (static_cast<Administration>(command.key) == Administration::add_learner)
+    return "all members learn anyway";
+  return voters_after(command, members) == 0 ? "no voter would be left" : "";
+}
+
+std::uint64_t MultiPaxos::voters_after(const Command& command,
+                                       std::span<const NodeId> members) const {
+  const std::uint64_t voters =
+      configurations_.empty() ? set_of(members) : configurations_.back().voters;
+  const std::uint64_t named = nodes_named_by(command);
   const auto what = static_cast<Administration>(command.key);
-  const auto number = static_cast<std::uint64_t>(command.value);
-  const bool names_set = what == Administration::set_voters;
-  if (!names_set && (number == 0 || number > Configuration::most)) return std::nullopt;
-  const std::uint64_t set = names_set ? number : std::uint64_t{1} << (number - 1);
-  if (set == 0 || (set & ~everybody) != 0) return std::nullopt;
-  switch (what) {
-    case Administration::add_voter:
-      return voters | set;
-    case Administration::remove:
-      voters &= ~set;
-      return voters == 0 ? std::nullopt : std::optional(voters);
-    case Administration::set_voters:
-      return set;
-    case Administration::add_learner:          // all members learn
-    case Administration::transfer_leadership:  // any member may lead
-    case Administration::disable:
-    case Administration::enable:
-      break;
-  }
-  return std::nullopt;
+  if (what == Administration::add_voter) return voters | named;
+  return what == Administration::remove ? voters & ~named : named;
 }
 
 // Executes a membership change, which was decided in a slot like any other command.
 void MultiPaxos::change_configuration(Slot slot, const Request& request, Step<MultiPaxos>& step) {
-  const std::optional<std::uint64_t> voters = voters_after(request.command, step.members());
-  const bool leads = std::holds_alternative<Leader>(role_);
-  if (leads) step.reply(request.id, {voters ? Outcome::ok : Outcome::failed, 0, {}});
-  if (!voters) return;
+  const std::string_view why = why_invalid(request.command, step.members());
+  if (std::holds_alternative<Leader>(role_))
+    why.empty() ? step.reply(request.id, {}) : step.refuse(request.id, why);
+  if (!why.empty()) return;
+  const std::uint64_t voters = voters_after(request.command, step.members());
   if (configurations_.empty()) configurations_.push_back({Slot{}, set_of(step.members())});
-  if (configurations_.back().voters == *voters) return;
+  if (configurations_.back().voters == voters) return;
   const Slot from = takes_effect_at(slot);
-  configurations_.push_back({from, *voters});
+  configurations_.push_back({from, voters});
   step.reach(Goal::configuration_changed);
-  step.observe(VotersChanged{from, *voters});
+  step.observe(VotersChanged{from, voters});
 }
 
 // A change takes effect one window after its slot, because a leader may already have proposed in

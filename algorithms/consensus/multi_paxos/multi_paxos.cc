@@ -117,9 +117,8 @@ void MultiPaxos::on_request(const Request& request, Step<MultiPaxos>& step) {
   }
   if (request.command.operation == Operation::administer) {
     // A repeated membership change is executed again; it is idempotent.
-    if (!voters_after(request.command, step.members())) {
-      return step.reply(request.id, {Outcome::failed, 0, {}});
-    }
+    if (const auto why = why_invalid(request.command, step.members()); !why.empty())
+      return step.refuse(request.id, why);
   } else {
     // A retry of a request in progress is answered when the original is executed.
     std::uint64_t& taken = leader->taken[session_of(request.id)];

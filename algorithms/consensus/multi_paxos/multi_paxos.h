@@ -155,8 +155,8 @@ class MultiPaxos : public WithMutants<MultiPaxos> {
   void start_configurations(Step<MultiPaxos>& step);
   void drop_old_configurations();
   void install_configurations(std::vector<Configuration> known, Step<MultiPaxos>& step);
-  std::optional<std::uint64_t> voters_after(const Command& command,
-                                            std::span<const NodeId> members) const;
+  std::string_view why_invalid(const Command& command, std::span<const NodeId> members) const;
+  std::uint64_t voters_after(const Command& command, std::span<const NodeId> members) const;
   void change_configuration(Slot slot, const Request& request, Step<MultiPaxos>& step);
   virtual Slot takes_effect_at(Slot slot) const;
   virtual void prepare_for_change(const Leader& leader, Step<MultiPaxos>& step);

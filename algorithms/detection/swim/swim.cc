@@ -21,7 +21,7 @@ void Swim::on_request(const Request& request, Step<Swim>& step) {
   const auto what = static_cast<Administration>(request.command.key);
   const bool joins = what == Administration::add_voter;
   if (request.command.value != self_.value || (!joins && what != Administration::remove))
-    return step.reply(request.id, {Outcome::failed, 0, {}});
+    return step.refuse(request.id, "a member takes only add_voter and remove, and only for itself");
   if (joins && has_left_) {
     has_left_ = false;
     ++incarnation_;

@@ -153,8 +153,11 @@ void Replica::move_primary(const Request& request, Step<Replica>& step) {
     return node != self_ && (command.value == 0 || command.value == node.value);
   };
   const auto successor = std::ranges::find_if(view_.members, is_wanted);
-  if (!is_transfer || !config_.can_move_primary() || resigned_ || successor == view_.members.end())
-    return step.reply(request.id, {Outcome::failed, 0, {}});
+  if (!is_transfer || !config_.can_move_primary())
+    return step.refuse(request.id, "it takes only transfer_leadership, within an in-sync set");
+  if (resigned_) return step.refuse(request.id, "it has resigned already");
+  if (successor == view_.members.end())
+    return step.refuse(request.id, "the successor is not in the in-sync set");
   successor_ = *successor;
   send_heartbeat(step);
   step.reply(request.id, {});

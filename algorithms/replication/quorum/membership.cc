@@ -17,9 +17,10 @@ void QuorumStore::administer(const Request& request, Step<QuorumStore>& step) {
   const bool is_member = std::ranges::binary_search(ring_.members(), node);
   const bool may_leave = !is_member || ring_.members().size() > config_.n;
   if (!std::ranges::binary_search(step.members(), node) ||
-      !(joins || (what == Administration::remove && may_leave))) {
-    return step.reply(request.id, {Outcome::failed, 0, {}});
-  }
+      (!joins && what != Administration::remove))
+    return step.refuse(request.id, "it takes only add_voter and remove, for a node of its group");
+  if (!joins && !may_leave)
+    return step.refuse(request.id, "the ring would have fewer than n nodes");
   if (joins != is_member) {
     Membership next = membership_;
     ++next.changes[node];

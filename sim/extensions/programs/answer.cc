@@ -263,8 +263,12 @@ class EffectReader {
     object_.may_have("outcome", response.outcome);
     object_.read_member({"value", {}, {}}, &response.value, read_result);
     object_.may_have("leader", response.leader, nodes_from(0));
+    std::string reason;
+    object_.may_have("reason", reason);
     const bool ahead = flag("ahead");
     if (!object_.finish()) return;
+    if (!id.client && response.outcome != Outcome::ok)
+      return step_.refuse(id, excerpt(reason), response.outcome);
     if (ahead) return step_.reply_ahead(id, response);
     step_.reply(id, response);
   }

@@ -137,6 +137,11 @@ void write_faults(JsonWriter& w, const RunOutcome& outcome) {
     w.begin_object().member("fired", each.fired);
     if (each.outside_model) w.member("outside_model", true);
     if (!each.why_suppressed.empty()) w.member("why", std::string_view(each.why_suppressed));
+    if (const std::optional<CommandResult>& result = each.command) {
+      w.member("outcome", name_of(result->outcome));
+      if (!result->reason.empty()) w.member("why", std::string_view(result->reason));
+      if (result->took_effect_at) w.member("took_effect_at", result->took_effect_at->ns);
+    }
     w.key("fault");
     write_json(w, each.fault);
     w.end_object();

@@ -119,7 +119,7 @@ class WitnessFinder {
 
 bool describes_state(const Fact& fact) {
   return user_event_of(fact) == nullptr &&
-         !facts<Proposed, Decided, CommandAccepted, Invoked, Returned>().contains(fact.kind());
+         !facts<Proposed, Decided, CommandAnswered, Invoked, Returned>().contains(fact.kind());
 }
 
 Witnesses find_witnesses(const Scenario& scenario, const EventLog& log, const RunOutcome& outcome) {

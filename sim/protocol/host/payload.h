@@ -210,7 +210,14 @@ class Pools {
   Pools();
 
   // The operator's commands so far, so that an answer can be matched with its command.
-  std::vector<std::pair<Request, Time>> commands;
+  std::vector<OperatorCommand> commands;
+  // Returns null unless the operator has sent this request.
+  OperatorCommand* command_of(const RequestId& id) {
+    for (OperatorCommand& each : commands) {
+      if (each.request.id == id) return &each;
+    }
+    return nullptr;
+  }
   // The bytes of each client value in a message or a record; see Command::carries_value().
   std::uint64_t value_size = 0;
   UserEvents user_events;

@@ -35,10 +35,9 @@ std::string clients_idle(const MissedDeadline& missed) {
 std::string server_disabled(const MissedDeadline& missed) {
   if (std::ranges::none_of(missed.run.scenario.groups, &NodeGroup::forwards)) return {};
   std::set<std::int64_t> disabled;
-  for (const auto& [request, issued] : missed.run.world.pools().commands) {
-    const auto what = static_cast<Administration>(request.command.key);
-    if (what == Administration::disable) disabled.insert(request.command.value);
-    if (what == Administration::enable) disabled.erase(request.command.value);
+  for (const OperatorCommand& each : missed.run.world.pools().commands) {
+    if (each.what() == Administration::disable) disabled.insert(each.request.command.value);
+    if (each.what() == Administration::enable) disabled.erase(each.request.command.value);
   }
   return disabled.empty()
              ? ""
@@ -158,9 +157,8 @@ std::string unlucky_timeouts(const MissedDeadline& missed) {
 }
 
 bool was_told_to_change_voters(const World& world) {
-  return std::ranges::any_of(world.pools().commands, [](const auto& issued) {
-    return static_cast<Administration>(issued.first.command.key) !=
-           Administration::transfer_leadership;
+  return std::ranges::any_of(world.pools().commands, [](const OperatorCommand& each) {
+    return each.what() != Administration::transfer_leadership && !each.was_refused();
   });
 }
 

@@ -1,0 +1,229 @@
+#include "sim/run/findings/operator_commands.h"
+
+#include <algorithm>
+
+#include "sim/base/escape.h"
+#include "sim/base/text.h"
+
+namespace ballast {
+namespace {
+
+// If several nodes get a command, most of them may only point to the leader.
+int weight_of(Outcome outcome) {
+  switch (outcome) {
+    case Outcome::ok:
+      return 3;
+    case Outcome::failed:
+    case Outcome::overloaded:
+      return 2;
+    case Outcome::unknown:
+      return 1;
+    case Outcome::redirect:
+      break;
+  }
+  return 0;
+}
+
+std::string default_reason(Outcome outcome) {
+  if (outcome == Outcome::redirect) return "it is not the leader";
+  return outcome == Outcome::overloaded ? "it is overloaded" : "it gave no reason";
+}
+
+}  // namespace
+
+bool OperatorCommands::is_wanted() const {
+  return std::ranges::any_of(run_.scenario.faults, [&](const Fault& fault) {
+    return fault.action.is<Administer>() && (!fault.optional || run_.is_recorded());
+  });
+}
+
+void OperatorCommands::on_event(const StatedFact& heard) {
+  const std::size_t group = run_.observer.group_of(heard.node);
+  if (const auto* committed = heard.fact->get_if<Committed>()) {
+    groups_[group].states_commits = true;
+    nodes_[heard.node].commit_index = committed->index;
+  } else if (const auto* reconfigured = heard.fact->get_if<Reconfigured>()) {
+    nodes_[heard.node].uncommitted = *reconfigured;
+  } else {
+    if (const auto* changed = heard.fact->get_if<VotersChanged>())
+      add_membership({LogIndex{changed->from.value}, changed->voters}, heard);
+    if (const auto* answer = heard.fact->get_if<CommandAnswered>()) {
+      const bool is_from_client = group == run_.scenario.groups.size();
+      answers_.push_back({*answer, heard.at, is_from_client ? answer->sent_to : heard.node});
+    }
+    return;
+  }
+  NodeState& node = nodes_[heard.node];
+  if (node.uncommitted &&
+      (node.uncommitted->index <= node.commit_index || !groups_[group].states_commits))
+    add_membership(*std::exchange(node.uncommitted, std::nullopt), heard);
+}
+
+// A node that lags or restarts states older memberships again. A joint one is only half a change.
+void OperatorCommands::add_membership(const Reconfigured& membership, const StatedFact& heard) {
+  std::vector<CommittedMembership>& known = groups_[run_.observer.group_of(heard.node)].memberships;
+  const bool is_old =
+      !known.empty() && known.back().index && membership.index <= known.back().index;
+  if (!is_old && membership.outgoing == 0) known.push_back({{membership}, heard.at});
+}
+
+// Returns null if nobody has answered, or if only followers have, while another node was silent.
+auto OperatorCommands::most_telling_answer(const Fault& fault) const -> const StatedAnswer* {
+  const Administer& order = fault.action.get<Administer>();
+  const std::vector<NodeId> receivers = nodes_of(order.nodes);
+  const StatedAnswer* best = nullptr;
+  std::size_t count = 0;
+  for (const StatedAnswer& each : answers_) {
+    if (each.issued != fault.at || each.command != order.command || each.value != order.value() ||
+        std::ranges::count(receivers, each.sent_to) == 0)
+      continue;
+    ++count;
+    if (best == nullptr || weight_of(each.outcome) > weight_of(best->outcome)) best = &each;
+  }
+  return best != nullptr && best->outcome == Outcome::redirect && count < receivers.size() ? nullptr
+                                                                                           : best;
+}
+
+// A command that asks for the present members has no later membership, and counts from its answer.
+std::optional<Time> OperatorCommands::time_of_change(const Fault& fault, std::size_t group,
+                                                     std::optional<Time> accepted_at) const {
+  const Administer& order = fault.action.get<Administer>();
+  const std::uint64_t all = Memberships::set_of(run_.observer.voters()[group].members());
+  const auto fulfils = [&](const Memberships::Stated& each) {
+    return each.fulfils(order.command, order.value(), all);
+  };
+  const std::vector<CommittedMembership>& known = groups_[group].memberships;
+  if (known.empty()) return accepted_at;
+  const auto later = std::ranges::lower_bound(known, fault.at, {}, &CommittedMembership::at);
+  if (later == known.begin() ? fulfils({}) : fulfils(later[-1])) return accepted_at;
+  const auto first = std::find_if(later, known.end(), fulfils);
+  return first == known.end() ? std::nullopt : std::optional(first->at);
+}
+
+// A leader gives a transfer up after an election timeout (Ongaro 2014, 3.10). So a target that wins
+// any later has won by chance.
+std::optional<Time> OperatorCommands::time_of_transfer(const Fault& fault, std::size_t group,
+                                                       std::optional<Time> accepted_at) const {
+  const NodeId target{static_cast<std::uint32_t>(fault.action.get<Administer>().value())};
+  const Time deadline = saturating_add(accepted_at.value_or(fault.at),
+                                       run_.scenario.groups[group].traits().inactivity_timeout);
+  NodeId old_leader;
+  for (const Tenure& each : run_.observer.leaders().tenures()) {
+    if (each.group != group || each.is_renewal) continue;
+    if (each.from <= fault.at) {
+      old_leader = each.node;
+    } else if (!target || target != old_leader) {
+      const bool is_wanted = target ? each.node == target : each.node != old_leader;
+      return is_wanted && each.from <= deadline ? std::optional(each.from) : std::nullopt;
+    }
+  }
+  return target && target == old_leader ? accepted_at : std::nullopt;
+}
+
+std::optional<Time> OperatorCommands::time_of_effect(const Fault& fault,
+                                                     const StatedAnswer* answer) const {
+  const Administer& order = fault.action.get<Administer>();
+  const std::size_t group =
+      run_.observer.group_of(answer != nullptr ? answer->by : nodes_of(order.nodes).front());
+  std::optional<Time> accepted_at;
+  if (answer != nullptr && answer->outcome == Outcome::ok) accepted_at = answer->at;
+  if (changes_members(order.command)) return time_of_change(fault, group, accepted_at);
+  if (order.command == Administration::transfer_leadership && group < run_.scenario.groups.size() &&
+      run_.observer.leaders().states_leader(group))
+    return time_of_transfer(fault, group, accepted_at);
+  return accepted_at;
+}
+
+CommandResult OperatorCommands::result_of(const Fault& fault) const {
+  const StatedAnswer* answer = most_telling_answer(fault);
+  const Outcome outcome = answer != nullptr ? answer->outcome : Outcome::unknown;
+  const std::string answerer(answer != nullptr ? run_.world.name(answer->by) : "");
+  const std::string reason = answer == nullptr || answer->reason == Blob()
+                                 ? default_reason(outcome)
+                                 : visible(answer->reason.bytes());
+  if (outcome != Outcome::ok && outcome != Outcome::unknown)
+    return {CommandOutcome::refused, formatted("{} refused it: {}", answerer, reason)};
+  if (const std::optional<Time> at = time_of_effect(fault, answer))
+    return {CommandOutcome::took_effect, {}, at};
+  if (outcome == Outcome::ok)
+    return {CommandOutcome::no_effect, answerer + " accepted it, but the group shows no effect"};
+  if (answer == nullptr)
+    return {CommandOutcome::unknown, "it got no answer, and the group shows no effect"};
+  return {CommandOutcome::unknown, formatted("{} left its outcome open: {}", answerer, reason)};
+}
+
+bool OperatorCommands::is_required(const FaultRecord& firing) const {
+  return !firing.fault.optional && !effective_entries_.contains(firing.schedule_index);
+}
+
+// The message continues a sentence that begins with "the".
+Note OperatorCommands::note_on(const Fault& fault, const CommandResult& result) const {
+  const Administer& order = fault.action.get<Administer>();
+  const std::string subject =
+      formatted("command {} of {}", command_words(order.command, order.value()).text(),
+                to_brief_text(fault.at));
+  Note note =
+      result.took_effect_at
+          ? Note("command_took_effect",
+                 formatted("{} took effect at {}", subject, to_brief_text(*result.took_effect_at)))
+          : Note("command_failed", formatted("{} did not take effect: {}", subject, result.reason));
+  return note.with("command", name_of(order.command))
+      .with("at", fault.at)
+      .with("outcome", name_of(result.outcome));
+}
+
+std::vector<Note> OperatorCommands::findings() const {
+  constexpr std::size_t max_listed = 12;
+  std::vector<Note> notes;
+  std::uint64_t further_effective = 0;
+  for (const auto& [index, result] : results_) {
+    if (notes.size() == max_listed) {
+      further_effective += result.took_effect_at.has_value();
+      continue;
+    }
+    notes.push_back(note_on(run_.injector.history()[index].fault, result));
+    notes.back().message.insert(0, "The ");
+  }
+  if (results_.size() > max_listed) {
+    notes.push_back(
+        {"further_commands",
+         formatted("Of {}, {} took effect; summary.json has each under \"faults\"",
+                   counted(results_.size() - max_listed, "further command"), further_effective)});
+  }
+  return notes;
+}
+
+Report OperatorCommands::end_duration() {
+  Report report;
+  if (!is_wanted()) return report;
+  const std::vector<FaultRecord>& history = run_.injector.history();
+  for (std::size_t i = 0; i < history.size(); ++i) {
+    if (!history[i].fired || !history[i].fault.action.is<Administer>()) continue;
+    results_[i] = result_of(history[i].fault);
+    if (results_[i].took_effect_at) effective_entries_.insert(history[i].schedule_index);
+  }
+  if (run_.is_recorded()) report.findings = findings();
+  if (!run_.observer.violations().empty()) return report;
+  std::set<std::size_t> reported_entries;
+  for (const auto& [index, result] : results_) {
+    if (!is_required(history[index]) ||
+        !reported_entries.insert(history[index].schedule_index).second)
+      continue;
+    Note reason = note_on(history[index].fault, result);
+    reason.message =
+        formatted("the {}; if that is intended, add \"optional\": true", reason.message);
+    // Random faults may keep a command from taking effect in one run, but not in all.
+    run_.demands.stands_alone ? report.reasons.push_back(std::move(reason))
+                              : report.mark_too_little_work(std::move(reason));
+  }
+  return report;
+}
+
+void OperatorCommands::annotate(std::vector<FaultRecord>& faults) const {
+  for (const auto& [index, result] : results_) {
+    faults[index].command = result;
+    if (!result.took_effect_at && !is_required(faults[index])) faults[index].fault.optional = true;
+  }
+}
+
+}  // namespace ballast

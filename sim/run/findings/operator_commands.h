@@ -1,0 +1,68 @@
+// Finds out what has become of each command that a fault `administer` has sent. A command that was
+// refused, or never took effect, has tested nothing.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "sim/check/memberships.h"
+#include "sim/run/report.h"
+#include "sim/run/run_view.h"
+
+namespace ballast {
+
+class OperatorCommands final : public EventListener {
+ public:
+  explicit OperatorCommands(const RunView& run) : run_(run) {}
+
+  // Whether this must listen to the run. Nobody reads what has become of a sweep's random commands.
+  bool is_wanted() const;
+  void on_event(const StatedFact& heard) override;
+  void on_crash(NodeId node) override { nodes_[node] = {}; }
+
+  // Judges the commands so far. Call this once, before the liveness check heals any node.
+  Report end_duration();
+  // Adds the results to the records of FaultInjector::history(). Of a repeated command only one
+  // firing must take effect, so the others become optional, and a replay then has the same verdict.
+  void annotate(std::vector<FaultRecord>& faults) const;
+
+ private:
+  struct StatedAnswer : CommandAnswered {
+    Time at;
+    NodeId by;  // This is `sent_to` if a client has passed the answer on.
+  };
+  struct CommittedMembership : Memberships::Stated {
+    Time at;
+  };
+  struct NodeState {
+    LogIndex commit_index;
+    std::optional<Reconfigured> uncommitted;
+  };
+  struct GroupState {
+    bool states_commits = false;
+    std::vector<CommittedMembership> memberships;  // They are in the order of time.
+  };
+
+  void add_membership(const Reconfigured& membership, const StatedFact& heard);
+  const StatedAnswer* most_telling_answer(const Fault& fault) const;
+  CommandResult result_of(const Fault& fault) const;
+  std::optional<Time> time_of_effect(const Fault& fault, const StatedAnswer* answer) const;
+  std::optional<Time> time_of_change(const Fault& fault, std::size_t group,
+                                     std::optional<Time> accepted_at) const;
+  std::optional<Time> time_of_transfer(const Fault& fault, std::size_t group,
+                                       std::optional<Time> accepted_at) const;
+  bool is_required(const FaultRecord& firing) const;
+  Note note_on(const Fault& fault, const CommandResult& result) const;
+  std::vector<Note> findings() const;
+
+  const RunView run_;
+  std::vector<StatedAnswer> answers_;
+  PerNode<NodeState> nodes_;
+  std::vector<GroupState> groups_{run_.scenario.groups.size() + 1};  // The last has the clients.
+  std::map<std::size_t, CommandResult> results_;  // The keys index FaultInjector::history().
+  std::set<std::size_t> effective_entries_;       // These index the scenario's faults.
+};
+
+}  // namespace ballast
