@@ -54,7 +54,7 @@ std::optional<Change> Controller::next_change_of(const Machine& machine) {
   return std::nullopt;
 }
 
-// Raft accepts only a voter that has caught up, so a machine is offered as a learner too.
+// A learner goes on catching up under the next leader, so a machine is offered as one too.
 void Controller::tell_directory(Step<Controller>& step) {
   for (const Machine& machine : view_.machines) {
     const auto& confirmed = watch(machine.node).confirmed;

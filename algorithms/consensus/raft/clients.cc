@@ -38,6 +38,9 @@ void Raft::on_request(const Request& request, Step<Raft>& step) {
     const NodeId known = known_leader(step);
     if (known && config_.follower_reads && bypasses_log(request)) {
       ask_for_read_index(request, known, step);
+    } else if (known && config_.forward_requests && serves_clients(step) &&
+               changes_members(static_cast<Administration>(request.command.key))) {
+      step.forward(known, request);  // Any member of etcd takes a change, but not a transfer.
     } else {
       failed_proposals_ += !known && request.command.operation != Operation::read;
       redirect(request, known, step);
@@ -108,6 +111,7 @@ void Raft::apply(LogIndex index, Step<Raft>& step) {
   observe_with_answers(Decided{Slot{index.value}, raft::value_of(entry)}, step);
   if (!entry.request) return;
   if (raft::is_configuration(entry)) {
+    apply_configuration(index, step);
     const bool asked = std::holds_alternative<Leader>(role_) && entry.term == term_;
     if (asked && !configuration_at(index).is_joint()) {
       step.reply(entry.request->id, Response{Outcome::ok, 0, {}});
@@ -298,10 +302,9 @@ void Raft::transfer_leadership(const Request& request, Leader& leader, Step<Raft
     furthest = match;
   }
   const bool known = std::binary_search(step.members().begin(), step.members().end(), target);
-  if (!known || target == step.self() || !configuration().is_voter(target)) {
-    step.reply(request.id, Response{target == step.self() ? Outcome::ok : Outcome::failed, 0, {}});
-    return;
-  }
+  if (target == step.self()) return step.reply(request.id, Response{Outcome::ok, 0, {}});
+  if (!known || !configuration().is_voter(target))
+    return step.refuse(request.id, target ? "the target is no voter" : "there is no other voter");
   leader.transfer.target = target;
   leader.transfer.asked = request.id;
   step.set_timer(Timer::election, config_.election_timeout.min);

@@ -100,9 +100,10 @@ bool Config::can_reach(std::size_t goal) const {
     case Goal::change_refused_own_commit:
     case Goal::change_refused_overlap:
     case Goal::change_rolled_back:
-    case Goal::joint_left_by_another_leader:
     case Goal::leader_removed:
       return voters > 0;
+    case Goal::joint_left_by_another_leader:
+      return voters > 0 && !has_rules_of_etcd();
     case Goal::committed_before_own_write:
       return parallel_writes;
     case Goal::retry_answered_from_session:
@@ -157,10 +158,6 @@ void Config::notes(const Peers& peers, Notes notes) const {
   note_slow_catch_up(commands_per_batch(peers.value_size), "election_timeout", election_timeout.min,
                      peers, notes);
   if (!forward_requests) notes.unused({"request_timeout"}, "forward_requests is off");
-  if (is_product && peers.has_slow_disk && !parallel_writes)
-    notes.add("product_writes_in_parallel", "like",
-              "differs from etcd on a slow disk: etcd's leader sends entries while it flushes "
-              "them; set parallel_writes for that");
   if (is_product && peers.has_slow_disk)
     notes.add("product_syncs_database", "like",
               "differs from etcd on a slow disk: etcd also syncs its database, so its slowest "

@@ -163,6 +163,11 @@ BALLAST_ENUM(Heartbeats, after_flush, independent);
 //   lease       the leader relies on clocks for a limited time after such a round
 BALLAST_ENUM(Reads, log, read_index, lease);
 
+// Whose rules a change of members follows.
+//   paper  a configuration is in force once it is in the log, and a new voter first catches up
+//   etcd   it is in force once it is applied, and a new voter counts at once
+BALLAST_ENUM(MembershipRules, paper, etcd);
+
 enum class Product : std::uint8_t { etcd, etcd_3_4, etcd_3_5, etcd_3_6, etcd_3_7 };
 constexpr auto enumerators(Product) {
   return std::array<std::string_view, 5>{"etcd", "etcd 3.4", "etcd 3.5", "etcd 3.6", "etcd 3.7"};
@@ -187,6 +192,7 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   std::uint64_t snapshot_after = 0;
   Duration compaction_pause = {};
   std::uint32_t voters = 0;
+  MembershipRules membership_rules = MembershipRules::paper;
   bool strict_reconfig = false;
   bool deduplicate = true;
   bool parallel_writes = false;
@@ -220,6 +226,8 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
 
   bool can_reach(std::size_t goal) const override;
 
+  bool has_rules_of_etcd() const { return membership_rules == MembershipRules::etcd; }
+
   bool heartbeats_are_independent() const {
     return heartbeats ? *heartbeats == Heartbeats::independent : empty_heartbeats;
   }
@@ -252,15 +260,16 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
                 "as in etcd. A timeout is then a whole number of ticks below the upper end of "
                 "election_timeout, and is drawn anew only when the node's term or role changes.")
               .under("Timing"),
-          field("like", &Config::like,
-                "Gives the other options the defaults of this product; etcd is version 3.7. All "
-                "versions have ticks, a heartbeat of 100ms, timeouts from 1s to 2s, check_quorum, "
-                "ignore_stale_candidates, strict_reconfig, forward_requests, no deduplicate, "
-                "reads: read_index, empty "
-                "heartbeats that wait for the disk, a peer_timeout of 5s, and 512 messages of 1 "
-                "MiB in flight; 3.5 and later have pre_vote. A single election_timeout stands for "
-                "up to twice as much. The group's clients do not retry, unless the workload sets "
-                "retry_after."),
+          field(
+              "like", &Config::like,
+              "Gives the other options the defaults of this product; etcd is version 3.7. All "
+              "versions have ticks, a heartbeat of 100ms, timeouts from 1s to 2s, check_quorum, "
+              "ignore_stale_candidates, membership_rules: etcd, strict_reconfig, parallel_writes, "
+              "forward_requests, no deduplicate, reads: read_index, empty "
+              "heartbeats that wait for the disk, a peer_timeout of 5s, and 512 messages of 1 "
+              "MiB in flight; 3.5 and later have pre_vote. A single election_timeout stands for "
+              "up to twice as much. The group's clients do not retry, unless the workload sets "
+              "retry_after."),
           field("forward_requests", &Config::forward_requests,
                 "Whether a follower passes a request on to its leader, and answers once it has "
                 "applied the entry, instead of redirecting the client (dissertation 6.2). Without "
@@ -330,6 +339,13 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
               .under("Membership")
               .group_wide()
               .at_most(63),
+          field("membership_rules", &Config::membership_rules,
+                "paper: a configuration is in force once it is in the log, and a new voter first "
+                "catches up (dissertation 4.1, 4.2.1). etcd: the old voters must commit a change, "
+                "a new voter counts even if it has never run, and there is at most one learner, "
+                "which serves no clients and needs 90 % of the log to be promoted.")
+              .under("Membership")
+              .group_wide(),
           field("strict_reconfig", &Config::strict_reconfig,
                 "Whether the leader refuses a change that endangers the quorum, like etcd's "
                 "--strict-reconfig-check. It adds a member only if all voters have been connected "

@@ -50,7 +50,7 @@ void Raft::stand_for_election(Step<Raft>& step) {
 // it was committed before the latest change began.
 bool Raft::may_stand(NodeId self) const {
   if (configuration().is_voter(self)) return true;
-  if (configured_at() <= commit_index_) return false;
+  if (configured_at() <= commit_index_ || config_.has_rules_of_etcd()) return false;
   const bool first = changes_.size() == 1;
   return (first ? base_configuration_ : changes_[changes_.size() - 2].configuration).is_voter(self);
 }
@@ -186,7 +186,8 @@ void Raft::recognize_leader(NodeId leader, Step<Raft>& step) {
 void Raft::hear_from(NodeId member, Step<Raft>& step) {
   Leader& leader = std::get<Leader>(role_);
   if (!leader.heard.empty()) leader.heard[position_of(member, step.members())] = true;
-  if (leader.contacts.empty()) return;
+  // In etcd, a node outside the group does not run, and so has no connection.
+  if (leader.contacts.empty() || !configuration().is_member(member)) return;
   Leader::Contact& contact = leader.contacts[position_of(member, step.members())];
   const Time now = step.monotonic();
   contact = {now - contact.latest > config_.election_timeout.min ? now : contact.since, now, true};
@@ -199,6 +200,8 @@ void Raft::hear_from(NodeId member, Step<Raft>& step) {
 void Raft::check_quorum(Leader& leader, Step<Raft>& step) {
   if (leader.transfer.target) {
     step.reach(Goal::transfer_given_up);
+    if (!leader.transfer.timeout_now_sent)
+      step.refuse(leader.transfer.asked, "the target has not caught up within an election timeout");
     leader.transfer.target = NodeId{};
   }
   if (!config_.check_quorum) return;

@@ -19,7 +19,7 @@ using raft::OpenRequest;
 // A session has one request at a time, so a new one shows that its client has given up the last.
 void Raft::open_request(const Request& request, Step<Raft>& step) {
   if (answered_again(machine_, request, Goal::retry_answered_from_session, step)) return;
-  if (stopping_ != Stopping::no || !gets_entries(step)) {
+  if (stopping_ != Stopping::no || !serves_clients(step)) {
     const FailureCause cause = FailureCause::of(
         stopping_ != Stopping::no ? FailureReason::shutting_down : FailureReason::no_leader);
     return step.reply_ahead(request.id, Response{Outcome::unknown, 0, {}}, {{cause, step.self()}});
@@ -98,15 +98,18 @@ void Raft::receive(NodeId, const raft::NotMember& notice, Step<Raft>&) {
 }
 
 // A spare or a removed node could never answer, and so turns its clients away; in etcd, its process
-// would not run. Once its own log has reached the removal, that log tells whether it is back.
-bool Raft::gets_entries(const Step<Raft>& step) const {
-  return std::holds_alternative<Leader>(role_) ||
-         (commit_index_ >= removed_at_ && configuration().is_member(step.self()));
+// would not run. Once its own log has reached the removal, that log tells whether it is back. A
+// learner of etcd serves no clients either.
+bool Raft::serves_clients(const Step<Raft>& step) const {
+  if (std::holds_alternative<Leader>(role_)) return true;
+  return commit_index_ >= removed_at_ &&
+         (config_.has_rules_of_etcd() ? configuration().is_voter(step.self())
+                                      : configuration().is_member(step.self()));
 }
 
 // Runs after each message and timer, which may have changed the leader or the commit index.
 void Raft::continue_forwarding(Step<Raft>& step) {
-  while (!open_requests_.empty() && !gets_entries(step))
+  while (!open_requests_.empty() && !serves_clients(step))
     give_up(open_requests_.begin()->second.request.id, step);
   if (step.monotonic() >= next_timeout_check_) handle_overdue_requests(step);
   const std::pair leader{term_, known_leader(step)};
@@ -162,7 +165,9 @@ void Raft::announce_commit(Leader& leader, Step<Raft>& step) const {
     const NodeId member = step.members()[i];
     Leader::Progress& follower = leader.progress[i];
     const LogIndex known = commit_index_to_send(follower.next_index.previous());
-    if (member == step.self() || known <= leader.announced_commits[i]) continue;
+    if (member == step.self() || !replicates_to(member, leader) ||
+        known <= leader.announced_commits[i])
+      continue;
     const bool is_in_step = follower.pipelined || !follower.waiting;
     if (!is_in_step || follower.next_index <= log_.base_index()) continue;
     leader.announced_commits[i] = known;

@@ -1,6 +1,7 @@
 // Cluster membership changes: one server at a time (dissertation 4.1), by joint consensus (4.3),
 // and learners (4.2.1).
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "algorithms/consensus/raft/raft.h"
@@ -23,9 +24,12 @@ Configuration Raft::configuration_at(LogIndex index) const {
 }
 
 // 4.1: "the new configuration takes effect on each server as soon as it is added to that server's
-// log".
+// log". The previous change is committed, or no leader would have begun this one. With the rules of
+// etcd, that keeps any two nodes that can win an election within one change of each other.
 void Raft::configure(LogIndex index, const Entry& entry) {
-  if (raft::is_configuration(entry)) changes_.push_back({index, raft::configuration_of(entry)});
+  if (!raft::is_configuration(entry)) return;
+  applied_change_ = std::max(applied_change_, configured_at());
+  changes_.push_back({index, raft::configuration_of(entry)});
 }
 
 // 4.1: "in this case, a server must be prepared to fall back to the previous configuration in its
@@ -36,7 +40,10 @@ void Raft::forget_changes_after(LogIndex last_kept) {
 
 void Raft::observe_configuration(Step<Raft>& step) const {
   const Configuration& c = configuration();
-  observe_with_answers(Reconfigured{configured_at(), c.voters, c.outgoing, c.learners}, step);
+  const Change* change = change_in_force();
+  observe_with_answers(Reconfigured{change != nullptr ? change->index : LogIndex{}, c.voters,
+                                    c.outgoing, c.learners},
+                       step);
 }
 
 // --- Quorums -----------------------------------------------------------------------------------
@@ -79,22 +86,57 @@ void Raft::ask_voters(const Message& message, Step<Raft>& step) const {
 // --- Changes -----------------------------------------------------------------------------------
 
 void Raft::change_configuration(const Request& request, Leader& leader, Step<Raft>& step) {
-  const auto refuse = [&] { step.reply(request.id, Response{Outcome::failed, 0, {}}); };
-  const std::optional<Configuration> next =
-      configuration_after(request.command, leader, step.members());
-  if (!next || leader.transfer.target || endangers_quorum(*next, leader, step)) {
-    refuse();
-  } else if (*next == configuration() && configured_at() <= commit_index_) {
+  if (const auto why = why_no_change_of_members(request.command, step.members(), config_.quorums);
+      !why.empty())
+    return step.refuse(request.id, why);
+  const Configuration next = configuration_after(request.command, step.members());
+  if (const auto why = why_refused(request.command, next, leader, step); !why.empty()) {
+    step.refuse(request.id, why);
+  } else if (next == configuration() && configured_at() <= commit_index_) {
     step.reply(request.id, Response{Outcome::ok, 0, {}});  // a retry of a finished change
   } else if (is_changing()) {
     step.reach(Goal::change_refused_overlap);
-    refuse();
+    step.refuse(request.id, "another change of members is under way");
   } else if (!has_committed_in_term(leader)) {
     step.reach(Goal::change_refused_own_commit);
-    refuse();
+    step.refuse(request.id, "it has not yet committed an entry of its term");
+  } else if (must_catch_up(request, leader, step)) {
+    begin_catch_up(request, leader, step);
   } else {
-    propose(Entry{term_, raft::to_request(request.id, *next)}, leader, step);
+    propose(Entry{term_, raft::to_request(request.id, next)}, leader, step);
   }
+}
+
+// Returns an empty text if nothing speaks against the change itself.
+std::string_view Raft::why_refused(const Command& command, const Configuration& next,
+                                   const Leader& leader, const Step<Raft>& step) const {
+  if (next.voters == 0) return "no voter would be left";
+  if ((next.voters & next.learners) != 0) return "the node is a voter; remove it first";
+  if (leader.transfer.target) return "a transfer of the leadership is under way";
+  if (config_.has_rules_of_etcd()) {
+    if (const auto why = why_etcd_refuses(command, next, leader, step); !why.empty()) return why;
+  }
+  if (endangers_quorum(next, leader, step))
+    return "unhealthy cluster: too few voters have been connected for 5 s (strict_reconfig)";
+  return {};
+}
+
+// Not in the paper: ValidateConfigurationChange and isLearnerReady of etcd 3.4 to 3.6, in its
+// words. Unlike the dissertation, etcd adds a voter at once, even if that node has never run.
+std::string_view Raft::why_etcd_refuses(const Command& command, const Configuration& next,
+                                        const Leader& leader, const Step<Raft>& step) const {
+  constexpr Ratio ready_share{9, 10};
+  const auto what = static_cast<Administration>(command.key);
+  if (what == Administration::set_voters) return "etcd changes one member at a time";
+  const NodeId node{static_cast<std::uint32_t>(command.value)};
+  const Configuration& present = configuration();
+  if (what == Administration::remove) return present.is_member(node) ? "" : "member not found";
+  if (present.is_voter(node) || next == present) return "the member exists already";
+  if (std::popcount(next.learners) > 1) return "too many learner members in cluster";
+  const LogIndex match = leader.progress[position_of(node, step.members())].match_index;
+  if (present.is_member(node) && match.value < ready_share.of(log_.last_index().value))
+    return "can only promote a learner member which is in sync with leader";
+  return {};
 }
 
 // Not in the paper: etcd's strict reconfiguration check. etcd watches its connections; here a
@@ -135,57 +177,100 @@ bool Raft::has_committed_in_term(const Leader& leader) const {
   return commit_index_ >= leader.noop_index;
 }
 
-// The configuration that a command leads to, or nothing if the change is not possible. The key of
-// the command is an Administration, and its value a node or a set of nodes
-// (sim/protocol/request.h).
-std::optional<Configuration> Raft::configuration_after(const Command& command, const Leader& leader,
-                                                       std::span<const NodeId> members) const {
-  if (members.back().value > Configuration::most) return std::nullopt;
-  // Only majority quorums support membership changes.
-  if (!std::holds_alternative<quorum::Majority>(config_.quorums)) return std::nullopt;
-  if (command.key >= enumerators(Administration{}).size()) return std::nullopt;
-  std::uint64_t everybody = 0;
-  for (const NodeId node : members) everybody |= std::uint64_t{1} << (node.value - 1);
+// The configuration that a command leads to, if the leader accepts it. The key of the command is an
+// Administration, and its value a node or a set of nodes (sim/protocol/request.h).
+Configuration Raft::configuration_after(const Command& command,
+                                        std::span<const NodeId> members) const {
   Configuration next = configuration();
-  if (next.voters == 0) next.voters = everybody;
-  const bool names_set = command.key == static_cast<std::uint64_t>(Administration::set_voters);
-  const auto number = static_cast<std::uint64_t>(command.value);
-  if (!names_set && (number == 0 || number > Configuration::most)) return std::nullopt;
-  const std::uint64_t set = names_set ? number : std::uint64_t{1} << (number - 1);
-  if (set == 0 || (set & ~everybody) != 0) return std::nullopt;
+  if (next.voters == 0) {
+    for (const NodeId node : members) next.voters |= Configuration::bit(node);
+  }
+  const std::uint64_t named = nodes_named_by(command);
   switch (static_cast<Administration>(command.key)) {
     case Administration::add_learner:
-      if ((next.voters & set) != 0) return std::nullopt;
-      next.learners |= set;
+      next.learners |= named;
       return next;
-    case Administration::add_voter: {
-      // 4.2.1: a server that is far behind would leave the group unable to commit. Not in the
-      // paper, which times rounds of replication: here the server may lack one message of entries.
-      const NodeId node{static_cast<std::uint32_t>(number)};
-      const LogIndex match = leader.progress[position_of(node, members)].match_index;
-      const bool behind = match.value + config_.max_batch < log_.last_index().value;
-      if (behind && (next.voters & set) == 0) return std::nullopt;
-      next.voters |= set;
-      next.learners &= ~set;
-      return next;
-    }
-    case Administration::remove:
-      next.voters &= ~set;
-      next.learners &= ~set;
-      return next.voters == 0 ? std::nullopt : std::optional(next);
-    case Administration::set_voters:
-      if (next.voters == set && !next.is_joint()) return next;
-      // 4.3: an arbitrary change passes through the joint configuration C_old,new.
-      next.outgoing = next.voters;
-      next.voters = set;
-      next.learners &= ~set;
-      return next;
-    case Administration::transfer_leadership:
-    case Administration::disable:
-    case Administration::enable:
+    case Administration::add_voter:
+      next.voters |= named;
       break;
+    case Administration::remove:
+      next.voters &= ~named;
+      break;
+    default:
+      // 4.3: an arbitrary change passes through the joint configuration C_old,new.
+      if (next.voters != named || next.is_joint())
+        next.outgoing = std::exchange(next.voters, named);
   }
-  return std::nullopt;
+  next.learners &= ~named;
+  return next;
+}
+
+// --- 4.2.1: catching up new servers ------------------------------------------------------------
+
+// A new voter that is far behind would leave the group unable to commit. One that lacks no more
+// than a message of entries needs no rounds.
+bool Raft::must_catch_up(const Request& request, const Leader& leader,
+                         const Step<Raft>& step) const {
+  const NodeId node{static_cast<std::uint32_t>(request.command.value)};
+  if (static_cast<Administration>(request.command.key) != Administration::add_voter ||
+      config_.has_rules_of_etcd() || configuration().is_voter(node))
+    return false;
+  const std::optional<Leader::CatchUp>& catch_up = leader.catch_up;
+  if (catch_up && catch_up->is_complete && catch_up->node == node) return false;
+  const LogIndex match = leader.progress[position_of(node, step.members())].match_index;
+  return match.value + config_.commands_per_batch(step.value_size()) < log_.last_index().value;
+}
+
+// The leader replicates to the new server in rounds. A round ends when the server has the entries
+// that the leader had at its start.
+void Raft::begin_catch_up(const Request& request, Leader& leader, Step<Raft>& step) {
+  if (leader.catch_up) {
+    if (leader.catch_up->request != request)
+      step.refuse(request.id, "a new voter is still catching up");
+    return;
+  }
+  const NodeId node{static_cast<std::uint32_t>(request.command.value)};
+  leader.catch_up = {request, node, log_.last_index(), step.monotonic(), step.monotonic()};
+  send_heartbeat(node, leader.progress[position_of(node, step.members())], step);
+}
+
+// A round that takes less than an election timeout leaves too little to cause an outage, so the
+// leader then adds the server. It gives up a server that is silent, or too slow ever to get there.
+void Raft::continue_catch_up(Step<Raft>& step) {
+  constexpr std::uint32_t max_rounds = 10;
+  auto* leader = std::get_if<Leader>(&role_);
+  if (leader == nullptr || !leader->catch_up) return;
+  Leader::CatchUp& catch_up = *leader->catch_up;
+  const Time now = step.monotonic();
+  const auto abort = [&](std::string_view why) {
+    step.refuse(catch_up.request.id, why);
+    leader->catch_up.reset();
+  };
+  if (leader->progress[position_of(catch_up.node, step.members())].match_index <
+      catch_up.round_end) {
+    if (now - catch_up.heard_at > config_.election_timeout.max)
+      abort("the new voter does not answer");
+  } else if (now - catch_up.round_began_at < config_.election_timeout.min) {
+    catch_up.is_complete = true;
+    change_configuration(Request(catch_up.request), *leader, step);
+    if (auto* still = std::get_if<Leader>(&role_)) still->catch_up.reset();
+  } else if (++catch_up.rounds == max_rounds) {
+    abort("the new voter is too slow to catch up");
+  } else {
+    catch_up.round_end = log_.last_index();
+    catch_up.round_began_at = now;
+  }
+}
+
+// --- The end of a change -----------------------------------------------------------------------
+
+// Not in the paper: in etcd, a node uses a configuration only once it has applied its entry. So the
+// old voters commit a change, and a group that has lost its quorum cannot repair itself.
+void Raft::apply_configuration(LogIndex index, Step<Raft>& step) {
+  if (!config_.has_rules_of_etcd() || index <= applied_change_) return;
+  applied_change_ = index;
+  step.persist(raft::ChangeApplied{index});
+  observe_configuration(step);
 }
 
 // Continues a change after its entry is committed. 4.3: "once C_old,new has been committed, ... it
@@ -208,8 +293,14 @@ void Raft::finish_change(Step<Raft>& step) {
     return;
   }
   if (configured_at()) step.reach(Goal::change_committed);
-  if (configuration().is_voter(step.self())) return;
+  if (configuration().is_voter(step.self())) {
+    // A configuration that has only now come into force may have a smaller quorum.
+    if (config_.has_rules_of_etcd()) advance_commit(*leader, step);
+    return;
+  }
   step.reach(Goal::leader_removed);
+  // The followers would otherwise go on counting this node as a voter.
+  if (config_.has_rules_of_etcd()) send_heartbeats(*leader, step);
   become_follower(term_, step);
 }
 

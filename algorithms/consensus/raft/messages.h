@@ -221,6 +221,14 @@ struct Snapshot {
   BALLAST_DESCRIBE(Snapshot, term, voted_for, last_index, last_term, image, rest);
 };
 
+// With the rules of etcd: the configuration entry at this index is in force. etcd keeps its commit
+// index on disk for that.
+struct ChangeApplied {
+  LogIndex index;
+  friend constexpr auto operator<=>(const ChangeApplied&, const ChangeApplied&) = default;
+  BALLAST_DESCRIBE(ChangeApplied, index);
+};
+
 BALLAST_ENUM(Timer, election, heartbeat);
 
 }  // namespace ballast::raft

@@ -732,11 +732,12 @@ const RegisterMutant<OverlappingChanges> overlapping_changes("overlapping_change
 struct EmptyChangeWhileJoint final : Mutant<EmptyChangeWhileJoint, Raft> {
   using Mutant::Mutant;
   void change_configuration(const Request& request, Leader& leader, Step<Raft>& step) override {
-    const auto next = configuration_after(request.command, leader, step.members());
-    if (next != configuration() || !next->is_joint()) {
+    if (!why_no_change_of_members(request.command, step.members(), config_.quorums).empty() ||
+        configuration_after(request.command, step.members()) != configuration() ||
+        !configuration().is_joint()) {
       return Raft::change_configuration(request, leader, step);
     }
-    propose(Entry{term_, to_request(request.id, *next)}, leader, step);
+    propose(Entry{term_, to_request(request.id, configuration())}, leader, step);
   }
 };
 const RegisterMutant<EmptyChangeWhileJoint> empty_change_while_joint("empty_change_while_joint");
@@ -744,10 +745,10 @@ const RegisterMutant<EmptyChangeWhileJoint> empty_change_while_joint("empty_chan
 // Switches to a new set of voters directly. Old and new majorities can be disjoint (Figure 4.2).
 struct ChangeWithoutJoint final : Mutant<ChangeWithoutJoint, Raft> {
   using Mutant::Mutant;
-  std::optional<Configuration> configuration_after(const Command& command, const Leader& leader,
-                                                   std::span<const NodeId> members) const override {
-    std::optional<Configuration> next = Raft::configuration_after(command, leader, members);
-    if (next) next->outgoing = 0;
+  Configuration configuration_after(const Command& command,
+                                    std::span<const NodeId> members) const override {
+    Configuration next = Raft::configuration_after(command, members);
+    next.outgoing = 0;
     return next;
   }
 };

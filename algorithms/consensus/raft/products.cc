@@ -12,6 +12,8 @@ bool read(const Value& v, Config& out, Reader& r, const Limits&) {
     out.heartbeat = {100'000'000};
     out.election_timeout = {out.heartbeat * 10, out.heartbeat * 10};
     out.check_quorum = out.ignore_stale_candidates = out.strict_reconfig = true;
+    out.membership_rules = MembershipRules::etcd;
+    out.parallel_writes = true;
     out.deduplicate = false;
     out.pre_vote = product != Product::etcd_3_4;
     out.forward_requests = out.empty_heartbeats = true;

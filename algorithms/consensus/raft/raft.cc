@@ -44,6 +44,8 @@ void Raft::on_recover(const Record& record) {
     forget_changes_after(cut->last_kept);
   } else if (const auto* snapshot = std::get_if<raft::Snapshot>(&record)) {
     recover(*snapshot);
+  } else if (const auto* applied = std::get_if<raft::ChangeApplied>(&record)) {
+    applied_change_ = applied->index;
   }
 }
 
@@ -102,6 +104,7 @@ void Raft::on_timer(Timer timer, Step<Raft>& step) {
         begin_round(*leader, step);
       }
       step.set_timer(Timer::heartbeat, config_.heartbeat);
+      continue_catch_up(step);
       break;
     }
   }
@@ -206,6 +209,11 @@ void Raft::on_message(NodeId from, const Message& message, Step<Raft>& step) {
   } else {
     std::visit([&](const auto& m) { receive(from, m, step); }, message);
   }
+  if (auto* leader = std::get_if<Leader>(&role_);
+      leader && leader->catch_up && leader->catch_up->node == from) {
+    leader->catch_up->heard_at = step.monotonic();
+    continue_catch_up(step);
+  }
   if (config_.forward_requests) continue_forwarding(step);
   if (stopping_ != Stopping::no) continue_stop(step);
 }
@@ -253,7 +261,10 @@ void Raft::become_follower(Term term, Step<Raft>& step) {
   if (std::holds_alternative<Candidate>(role_) || std::holds_alternative<Leader>(role_)) {
     step.observe(SteppedDown{term_});
   }
-  if (std::holds_alternative<Leader>(role_)) {
+  if (const auto* leader = std::get_if<Leader>(&role_)) {
+    if (leader->catch_up)
+      step.refuse(leader->catch_up->request.id,
+                  "it lost its leadership while the new voter caught up");
     if (commit_index_ < log_.last_index()) step.reach(Goal::deposed_with_uncommitted_entries);
     failed_proposals_ += uncommitted_proposals();
     step.cancel_timer(config_.ticks ? Timer::election : Timer::heartbeat);

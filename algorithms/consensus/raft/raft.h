@@ -100,6 +100,18 @@ struct Leader {
     bool has_answered = false;  // Only answers of this term count.
   };
   std::vector<Contact> contacts;
+  // An add_voter that waits until its node has caught up (dissertation 4.2.1). Times are on the
+  // monotonic clock.
+  struct CatchUp {
+    Request request;
+    NodeId node;
+    LogIndex round_end;  // The present round ends when the node has this entry.
+    Time round_began_at;
+    Time heard_at;
+    std::uint32_t rounds = 0;  // Counts those that took too long.
+    bool is_complete = false;
+  };
+  std::optional<CatchUp> catch_up;
   Transfer transfer;
   ReadQueue reads;
   // The latest request of each session in the log. The leader does not append retries of that
@@ -175,7 +187,8 @@ class Raft : public WithMutants<Raft> {
                    raft::Heartbeat, raft::HeartbeatReply, raft::ReadIndex, raft::ReadIndexReply,
                    raft::InstallSnapshot, raft::InstallReply, raft::Written, GetChunk,
                    SnapshotChunk, raft::Forward, raft::NotMember>;
-  using Record = std::variant<raft::TermAndVote, raft::Append, raft::Truncate, raft::Snapshot>;
+  using Record = std::variant<raft::TermAndVote, raft::Append, raft::Truncate, raft::Snapshot,
+                              raft::ChangeApplied>;
   using Timer = raft::Timer;
   enum Unhandled { on_write_error, on_connection_error };
   using State = raft::State;
@@ -313,9 +326,26 @@ class Raft : public WithMutants<Raft> {
   void truncate(LogIndex last_kept, Step<Raft>& step);
 
   // Dissertation 4: cluster membership changes.
-  const raft::Configuration& configuration() const {
-    return changes_.empty() ? base_configuration_ : changes_.back().configuration;
+  struct Change {
+    LogIndex index;
+    raft::Configuration configuration;
+  };
+  // Returns null if base_configuration_ is in force; see also apply_configuration().
+  const Change* change_in_force() const {
+    if (changes_.empty()) return nullptr;
+    if (!config_.has_rules_of_etcd() || changes_.back().index <= applied_change_)
+      return &changes_.back();
+    return changes_.size() > 1 ? &changes_.end()[-2] : nullptr;
   }
+  const raft::Configuration& configuration() const {
+    const Change* change = change_in_force();
+    return change != nullptr ? change->configuration : base_configuration_;
+  }
+  // Whether the leader sends its log to this node.
+  bool replicates_to(NodeId node, const raft::Leader& leader) const {
+    return configuration().is_member(node) || (leader.catch_up && leader.catch_up->node == node);
+  }
+  // Returns the index of the last configuration entry in the log.
   LogIndex configured_at() const { return changes_.empty() ? LogIndex{} : changes_.back().index; }
   raft::Configuration configuration_at(LogIndex index) const;
   void configure(LogIndex index, const raft::Entry& entry);
@@ -355,8 +385,17 @@ class Raft : public WithMutants<Raft> {
   bool endangers_quorum(const raft::Configuration& next, const raft::Leader& leader,
                         const Step<Raft>& step) const;
   virtual bool has_committed_in_term(const raft::Leader& leader) const;
-  virtual std::optional<raft::Configuration> configuration_after(
-      const Command& command, const raft::Leader& leader, std::span<const NodeId> members) const;
+  virtual raft::Configuration configuration_after(const Command& command,
+                                                  std::span<const NodeId> members) const;
+  std::string_view why_refused(const Command& command, const raft::Configuration& next,
+                               const raft::Leader& leader, const Step<Raft>& step) const;
+  std::string_view why_etcd_refuses(const Command& command, const raft::Configuration& next,
+                                    const raft::Leader& leader, const Step<Raft>& step) const;
+  bool must_catch_up(const Request& request, const raft::Leader& leader,
+                     const Step<Raft>& step) const;
+  void begin_catch_up(const Request& request, raft::Leader& leader, Step<Raft>& step);
+  void continue_catch_up(Step<Raft>& step);
+  void apply_configuration(LogIndex index, Step<Raft>& step);
   void finish_change(Step<Raft>& step);
 
   // 7: log compaction.
@@ -417,7 +456,7 @@ class Raft : public WithMutants<Raft> {
   void receive(NodeId from, const raft::Forward& forward, Step<Raft>& step);
   void tell_if_removed(NodeId sender, Step<Raft>& step) const;
   void receive(NodeId from, const raft::NotMember& notice, Step<Raft>& step);
-  bool gets_entries(const Step<Raft>& step) const;
+  bool serves_clients(const Step<Raft>& step) const;
   void continue_forwarding(Step<Raft>& step);
   void submit_to_new_leader(Step<Raft>& step);
   void handle_overdue_requests(Step<Raft>& step);
@@ -439,13 +478,10 @@ class Raft : public WithMutants<Raft> {
   LogIndex applied_index_;
   StateMachine machine_;  // It holds the effect of all entries up to applied_index_.
   std::variant<raft::Follower, raft::Candidate, raft::Leader, raft::PreCandidate> role_;
-  struct Change {
-    LogIndex index;
-    raft::Configuration configuration;
-  };
   raft::Configuration base_configuration_;  // It is in force at snapshot_index_.
   // These are the configuration entries of the log, in order.
   std::vector<Change> changes_;
+  LogIndex applied_change_;  // The changes up to here are known to be committed.
   Download<Message> download_;
   std::vector<std::uint64_t> image_;   // Holds the snapshot, which ends at snapshot_index_.
   LogIndex snapshot_index_;            // The log may reach further back; see trailing_entries.

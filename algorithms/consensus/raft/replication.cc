@@ -99,11 +99,12 @@ void Raft::append(Entry entry, Step<Raft>& step) {
   log_.append(entry);
   const LogIndex index = log_.last_index();
   const bool configures = raft::is_configuration(entry);
+  const bool was_applied = configured_at() <= applied_change_;
   if (configures) configure(index, entry);
   const Appended appended{index, entry.term, raft::value_of(entry)};
   step.persist(raft::Append{index, std::move(entry)});
   step.observe(appended);
-  if (configures) observe_configuration(step);
+  if (configures && !(config_.has_rules_of_etcd() && was_applied)) observe_configuration(step);
 }
 
 void Raft::truncate(LogIndex last_kept, Step<Raft>& step) {
@@ -135,7 +136,7 @@ void Raft::propose(Entry entry, Leader& leader, Step<Raft>& step) {
       member.next_index = log_.last_index().next();
       // If messages can overtake the disk, the leader counts itself only when Written arrives.
       if (!config_.overtakes_disk()) member.match_index = log_.last_index();
-    } else if (has_room(member, step) && configuration().is_member(step.members()[i])) {
+    } else if (has_room(member, step) && replicates_to(step.members()[i], leader)) {
       send_entries(step.members()[i], member, step);
     }
   }
@@ -167,7 +168,7 @@ void Raft::send_heartbeats(Leader& leader, Step<Raft>& step) const {
   if (last_released(step) < log_.last_index()) step.reach(Goal::heartbeat_overtook_disk);
   for (std::size_t i = 0; i < leader.progress.size(); ++i) {
     const NodeId member = step.members()[i];
-    if (member == step.self() || !configuration().is_member(member)) continue;
+    if (member == step.self() || !replicates_to(member, leader)) continue;
     send_heartbeat(member, leader.progress[i], step);
   }
 }

@@ -43,7 +43,7 @@ class LikeEtcd(simulator.Case):
         order = {"nodes": "leader", "command": "add_learner" if node > count else "remove"}
         self.play({"nodes": model(count + 1, voters=count, **config)}, 0, duration="12.5s",
                   check=["election_safety"],
-                  faults=[*faults, {"at": "12s", "administer": {**order, "node": node}}])
+                  faults=[*faults, {"at": "12s", "administer": {**order, "node": node}, "optional": True}])
         lines = (self.folder / "out/trace.jsonl").read_text().splitlines()[1:]
         return any(json.loads(line)["time"] >= 12e9 for line in lines if '"reconfigured"' in line)
 
@@ -84,6 +84,6 @@ class LikeEtcd(simulator.Case):
             self.play(scenario, 0, faults=[{"at": "5s", "for": "1s", **fault}])
             require_note(self.summary(), code)
         self.play(scenario, 0, disk={"flush": "20ms"})
-        require_note(self.summary(), "product_writes_in_parallel")
+        require_note(self.summary(), "product_syncs_database")
         self.play(scenario, 0, faults=[{"at": "5s", "slow_disk": {"nodes": 1, "flush": "50ms"}}])
         require_note(self.summary(), "product_syncs_database")
