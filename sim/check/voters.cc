@@ -26,6 +26,7 @@ bool Voters::hear(const StatedFact& heard) {
     std::vector<VoterSet> sets;
     if (reconfigured->voters != 0) sets = {{0, reconfigured->voters, reconfigured->outgoing}};
     std::swap(sets, known.sets);
+    known.index = reconfigured->index;
     return sets != known.sets;
   }
   if (heard.fact->is<SnapshotInstalled>()) return forget(heard.node);
@@ -82,6 +83,25 @@ bool Voters::is_quorum(Phase phase, const std::vector<NodeId>& some, NodeId node
     return has_majority(each.voters, some) &&
            (each.outgoing == 0 || has_majority(each.outgoing, some));
   });
+}
+
+std::vector<NodeId> Voters::known_to(const std::vector<NodeId>& nodes) const {
+  const auto position = [](const Known& known) {
+    return std::max(known.index.value, known.sets.empty() ? 0 : known.sets.back().from);
+  };
+  const Known* newest = nullptr;
+  for (const NodeId node : nodes) {
+    const Known* known = known_.find(node);
+    if (newest == nullptr || position(*known) > position(*newest)) newest = known;
+  }
+  std::vector<NodeId> voters = group_.nodes;
+  if (newest == nullptr || newest->sets.empty()) return voters;
+  std::erase_if(voters, [&](NodeId node) {
+    return std::ranges::none_of(newest->sets, [&](const VoterSet& each) {
+      return each.voters == 0 || Memberships::has(each.voters | each.outgoing, node);
+    });
+  });
+  return voters;
 }
 
 bool Voters::can_go_on(std::vector<NodeId> nodes) const {

@@ -41,6 +41,10 @@ class Voters {
     return known_.find(node) == nullptr || known_.find(node)->sets.empty();
   }
 
+  // Returns the voters by the newest membership that any of these nodes knows, in ascending order.
+  // During a change, both the old and the new ones count.
+  std::vector<NodeId> known_to(const std::vector<NodeId>& nodes) const;
+
   // Whether some of these nodes can elect and decide without the others, each by the membership
   // that it knows. A removed node that has not heard of its removal may rely on members that are
   // gone, and does not count then. Nodes of other groups are ignored.
@@ -59,6 +63,7 @@ class Voters {
   struct Known {
     std::vector<VoterSet> sets;  // by `from`; none for all members
     std::uint64_t executed = 0;  // up to this slot, since it booted
+    LogIndex index;              // of the last Reconfigured
   };
 
   static bool take(const VotersChanged& changed, Known& known);

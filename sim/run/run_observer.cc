@@ -97,6 +97,9 @@ RunObserver::RunObserver(const Scenario& scenario, const RunDemands& demands,
   }
   group_of_.insert(group_of_.end(), scenario.client_count(), client_group_);
   executed_by_node_.resize(group_of_.size());
+  for (const Voters& each : voters_) {
+    if (recorder_ != nullptr) earlier_voters_.emplace_back().emplace(Time{}, each);
+  }
   const Duration usual_lag = round_trip(scenario);
   for (const Voters& each : voters_) catch_ups_.emplace_back(each.members(), usual_lag);
 }
@@ -183,11 +186,21 @@ OccurrenceMask RunObserver::wants() const {
   } else if (seen.fact->is<Routed>()) {
     ++routed_requests_;
   } else if (membership_facts_.contains(kind) && voters_[group].hear(heard)) {
-    ++connectivity_changes_;
-    leader_feed_.invalidate_reachability();
+    see_new_voters(group, seen.at);
   }
   if (catch_up_facts_.contains(kind)) catch_ups_[group].hear(seen.node, *seen.fact, seen.at);
   if (snapshot_facts_.contains(kind)) hear_snapshot_fact(heard, group);
+}
+
+[[gnu::noinline]] void RunObserver::see_new_voters(std::size_t group, Time at) {
+  ++connectivity_changes_;
+  leader_feed_.invalidate_reachability();
+  if (!earlier_voters_.empty()) earlier_voters_[group].insert_or_assign(at, voters_[group]);
+}
+
+const Voters& RunObserver::voters_at(std::size_t group, Time at) const {
+  if (earlier_voters_.empty()) return voters_[group];
+  return std::prev(earlier_voters_[group].upper_bound(at))->second;
 }
 
 [[gnu::noinline]] void RunObserver::hear_snapshot_fact(const StatedFact& snapshot,

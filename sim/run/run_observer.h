@@ -122,6 +122,9 @@ class RunObserver final : public Observer {
   std::size_t group_of(NodeId node) const { return group_of_[node.value]; }
   // Returns the voters of each group, indexed as by group_of().
   const std::vector<Voters>& voters() const { return voters_; }
+  // Returns the voters of a group as they were at an earlier time. A run without a recorder keeps
+  // only the present ones.
+  const Voters& voters_at(std::size_t group, Time at) const;
   // Returns a tracker for each group, indexed likewise.
   const std::vector<CatchUpTracker>& catch_ups() const { return catch_ups_; }
   // Leaves the waits for entries that begin after this time out of catch_ups().
@@ -147,6 +150,7 @@ class RunObserver final : public Observer {
   void verify_node_state(NodeId node, const World& world);
   void handle_state_mismatch(NodeId node, const World& world);
   void hear_snapshot_fact(const StatedFact& snapshot, std::size_t group);
+  void see_new_voters(std::size_t group, Time at);
   void record(const HistoryLine& line);
   void crashed(const Occurrence& seen);
   void record_log_line(const Occurrence& line);
@@ -185,6 +189,8 @@ class RunObserver final : public Observer {
   DecidedLog decided_log_;
 
   std::vector<Voters> voters_;
+  // For each group, this holds the voters from each time on. It is empty without a recorder.
+  std::vector<std::map<Time, Voters>> earlier_voters_;
   FactSet membership_facts_ = Voters::interests();
   bool watches_links_ = false;
   std::uint64_t connectivity_changes_ = 0;

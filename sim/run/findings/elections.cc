@@ -22,6 +22,7 @@ constexpr std::int64_t trial_election_timeouts = 20;
 struct ElectionTimeouts {
   std::vector<DurationRange> ranges;
   std::size_t quorum = 0;
+  std::size_t group = 0;
 
   Duration shortest() const {
     return std::min_element(ranges.begin(), ranges.end(),
@@ -40,7 +41,7 @@ std::optional<ElectionTimeouts> election_timeouts_of(const Scenario& scenario) {
   for (const NodeGroup& group : scenario.groups) {
     if (group.traits().election_timeout) {
       const std::size_t g = static_cast<std::size_t>(&group - scenario.groups.data());
-      ElectionTimeouts timeouts{{}, Voters(scenario.node_groups()[g]).fewest()};
+      ElectionTimeouts timeouts{{}, Voters(scenario.node_groups()[g]).fewest(), g};
       for (std::uint32_t i = 0; i < group.count; ++i) {
         timeouts.ranges.push_back(*group.traits(group.config_of({first + i})).election_timeout);
       }
@@ -49,6 +50,19 @@ std::optional<ElectionTimeouts> election_timeouts_of(const Scenario& scenario) {
     first += group.count;
   }
   return std::nullopt;
+}
+
+std::optional<Note> why_too_few_are_up(const Voters& voters, const World& world) {
+  const auto is_up = [&](NodeId node) { return world.is_up(node); };
+  std::vector<NodeId> up;
+  std::ranges::copy_if(voters.members(), std::back_inserter(up), is_up);
+  if (voters.can_go_on(up)) return {};
+  const std::vector<NodeId> known = voters.known_to(up.empty() ? voters.members() : up);
+  const auto running = static_cast<std::uint64_t>(std::ranges::count_if(known, is_up));
+  return Note("too_few_up_to_elect",
+              formatted("no leader: only {} of {} {} were up in the end", running, known.size(),
+                        voters.are_stated() ? "voters" : "nodes"))
+      .with("nodes", running);
 }
 
 // Formats a duration for a sentence: "300 ms" instead of "300ms".
@@ -225,14 +239,9 @@ std::optional<Note> why_no_leader(const RunView& run) {
                           run.world.now(), with_spaced_unit(all->shortest())))
         .with("timeout_ns", all->shortest());
   }
-  std::uint32_t servers_up = 0;
-  for (std::uint32_t node = 1, last = scenario.server_count(); node <= last; ++node)
-    servers_up += run.world.is_up({node});
-  if (all && servers_up < all->quorum) {
-    return Note("too_few_up_to_elect",
-                formatted("no leader: only {} of {} nodes were up in the end", to_text(servers_up),
-                          to_text(scenario.server_count())))
-        .with("nodes", servers_up);
+  if (all) {
+    if (std::optional<Note> why = why_too_few_are_up(run.observer.voters()[all->group], run.world))
+      return why;
   }
   if (const std::optional<Note> split = split_votes(scenario)) return split->labelled("no leader");
   if (run.observer.stated(facts<Campaigned>()) > 0)

@@ -65,10 +65,16 @@ std::optional<Note> why_group_cannot_serve(const Group& group, const Voters* vot
       voters->fewest() >= std::max(group.nodes.size(), min_fault_tolerant_size))
     return {};
   if (!voters->can_go_on(up)) {
-    return Note("too_few_running", formatted("no quorum, with {} of the {} nodes of {} running",
-                                             up.size(), group.nodes.size(), name))
+    const std::vector<NodeId> counted_nodes = voters->known_to(up);
+    const std::size_t running = faults.working_nodes(counted_nodes).size();
+    return Note("too_few_running",
+                formatted(
+                    "no quorum, with {} of the {} {} of {} running", running, counted_nodes.size(),
+                    counted_nodes == group.nodes && !voters->are_stated() ? "nodes" : "voters",
+                    name))
         .with("group", group.name)
-        .with("running", up.size());
+        .with("running", running)
+        .with("voters", counted_nodes.size());
   }
   const auto can_lead = [&](NodeId node) {
     return voters->can_go_on(faults.working_nodes(up, node));
@@ -99,7 +105,7 @@ std::optional<Note> why_unavailable_at(const RunView& run, Time at) {
     const bool is_stateless =
         group->forwards() || group->algorithm->options(group->config).capacity() > 0;
     std::optional<Note> why = why_group_cannot_serve(
-        members, is_stateless ? nullptr : &run.observer.voters()[index(group)], faults);
+        members, is_stateless ? nullptr : &run.observer.voters_at(index(group), at), faults);
     if (group == &*target && why) return why;
     if (!why && group != &*target && faults.disconnects(groups[index(&*target)], members))
       why = Note("group_cut_off", formatted("{} is cut off from {}", in_quotes(target->name),
