@@ -42,7 +42,7 @@ class Memberships final : public FactListener {
   static std::uint64_t set_of(const std::vector<NodeId>& nodes) {
     std::uint64_t set = 0;
     for (const NodeId node : nodes) {
-      if (node.value <= 64) set |= std::uint64_t{1} << (node.value - 1);
+      if (node.value - 1 < 64) set |= std::uint64_t{1} << (node.value - 1);
     }
     return set;
   }

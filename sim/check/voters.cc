@@ -17,9 +17,47 @@ bool has_majority(std::uint64_t voters, const std::vector<NodeId>& nodes) {
 
 Voters::Voters(Group group) : group_(std::move(group)) {
   for (const NodeId node : group_.nodes) known_[node] = {};
+  if (!group_.black_box || group_.black_box->first_voters == 0) return;
+  std::vector<NodeId> first = group_.nodes;
+  first.resize(std::min<std::size_t>(first.size(), group_.black_box->first_voters));
+  set_for_all(Memberships::set_of(first));
+}
+
+bool Voters::set_for_all(std::uint64_t voters) {
+  const std::uint64_t before = std::exchange(voters_of_black_box_, voters);
+  if (voters == before) return false;
+  are_stated_ = true;
+  have_changed_ |= before != 0;
+  const bool do_all_vote = static_cast<std::size_t>(std::popcount(voters)) == group_.nodes.size();
+  for (const NodeId node : group_.nodes) {
+    known_[node] = {};
+    if (!do_all_vote) known_[node].sets = {{0, voters, 0}};
+  }
+  return true;
+}
+
+bool Voters::hear(const CommandAnswered& answer) {
+  if (!group_.black_box || group_.black_box->first_voters == 0 || answer.outcome != Outcome::ok)
+    return false;
+  const std::uint64_t node =
+      Memberships::set_of({NodeId{static_cast<std::uint32_t>(answer.value)}});
+  switch (answer.command) {
+    case Administration::add_voter:
+      return set_for_all(voters_of_black_box_ | node);
+    case Administration::remove:
+      return set_for_all(voters_of_black_box_ & ~node);
+    case Administration::set_voters:
+      return set_for_all(static_cast<std::uint64_t>(answer.value));
+    default:
+      return false;
+  }
 }
 
 bool Voters::hear(const StatedFact& heard) {
+  if (group_.black_box) {
+    const auto* logged = heard.fact->get_if<Reconfigured>();
+    return logged != nullptr && logged->voters != 0 && set_for_all(logged->voters);
+  }
   Known& known = known_[heard.node];
   are_stated_ = are_stated_ || heard.fact->is<Reconfigured>() || heard.fact->is<VotersChanged>();
   if (const auto* reconfigured = heard.fact->get_if<Reconfigured>()) {
@@ -39,6 +77,7 @@ bool Voters::hear(const StatedFact& heard) {
 }
 
 bool Voters::forget(NodeId node) {
+  if (group_.black_box) return false;
   const bool knew = !counts_all(node);
   known_[node] = {};
   return knew;

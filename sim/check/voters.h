@@ -16,6 +16,9 @@ bool has_majority(std::uint64_t voters, const std::vector<NodeId>& nodes);
 
 // Follows the membership as each node states it. After a boot or an installed snapshot, a node
 // starts with the quorums of the whole group and states any difference.
+//
+// The nodes of a BlackBox do not tell what each of them knows. So one set of voters stands for all
+// of them: the latest that a log has listed, or else the first voters with the accepted commands.
 class Voters {
  public:
   explicit Voters(Group group);
@@ -28,8 +31,12 @@ class Voters {
   }
   // Returns whether the fact has changed the voters that its node knows.
   bool hear(const StatedFact& heard);
-  // Whether any node has ever stated the voters.
+  // Follows the answer to a command for this group. Returns whether it has changed the voters.
+  bool hear(const CommandAnswered& answer);
+  // Whether any node has ever stated the voters, or the scenario names those of a black box.
   bool are_stated() const { return are_stated_; }
+  // Whether a black box has had other voters than at first.
+  bool have_changed() const { return have_changed_; }
   // Resets a node that has crashed or boots. Returns whether it knew of a membership change.
   bool forget(NodeId node);
 
@@ -66,11 +73,14 @@ class Voters {
     LogIndex index;              // of the last Reconfigured
   };
 
+  bool set_for_all(std::uint64_t voters);
   static bool take(const VotersChanged& changed, Known& known);
   static bool pass(std::uint64_t executed, Known& known);
 
   Group group_;
   bool are_stated_ = false;
+  bool have_changed_ = false;
+  std::uint64_t voters_of_black_box_ = 0;
   PerNode<Known> known_;
 };
 

@@ -229,7 +229,12 @@ std::int64_t Administer::value() const {
 WakeDelay begin(const Administer& administer, FaultContext& context) {
   const Command command{Operation::administer, static_cast<std::uint64_t>(administer.command),
                         administer.value()};
-  for (const NodeId node : nodes_of(administer.nodes)) context.world.administer(node, command);
+  for (const NodeId node : nodes_of(administer.nodes)) {
+    const auto group = std::ranges::find_if(context.groups, [&](const Group& each) {
+      return std::ranges::binary_search(each.nodes, node);
+    });
+    context.world.administer(node, command, group->operators_client);
+  }
   return std::nullopt;
 }
 

@@ -319,7 +319,8 @@ struct Administer {
       .hits_machine = true, .ability = Ability::commands, .instant = true};
   static constexpr std::string_view doc =
       "An operator's action: each node handles an administrative command, as if a client had sent "
-      "it. The result says what became of it. Unless the fault is optional, the run is "
+      "it. A real server gets it from the first client. The result says what became of it. Unless "
+      "the fault is optional, the run is "
       "inconclusive if the command is refused or never takes effect. Has no duration.";
   static constexpr std::string_view example =
       R"({"nodes": "leader", "command": "remove", "node": 3})";

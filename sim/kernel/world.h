@@ -133,7 +133,7 @@ class World {
   // is armed or the node is down.
   bool fire_now(NodeId node, std::uint32_t timer);
   // Delivers a command to the node now, as if a client had sent it. The response is discarded.
-  void administer(NodeId node, const Command& command);
+  void administer(NodeId node, const Command& command, NodeId through_client = {});
   // Delivers a message to the node's present incarnation now, as if it had sent that to itself.
   // REQUIRES that the node is up, and has made the pool for this type in Process::attach().
   template <class Message>

@@ -89,7 +89,8 @@ bool World::restart_process(Machine& node, NodeId id) {
   return true;
 }
 
-void World::administer(NodeId id, const Command& command) {
+void World::administer(NodeId id, const Command& command, NodeId through_client) {
+  const NodeId receiver = through_client ? through_client : id;
   event_context().show_command(id, "administer");
   const std::uint64_t message = messaging_.take_message_number();
   const Request request{{NodeId{}, 0, message}, command};
@@ -97,8 +98,8 @@ void World::administer(NodeId id, const Command& command) {
   const PayloadRef payload{Pools::request_type, pools_.requests().put(request)};
   pools_.requests().retain(payload.slot, 1);
   scheduler_.schedule(now(), {.kind = Kind::deliver,
-                              .node = id,
-                              .from = id,
+                              .node = receiver,
+                              .from = receiver,
                               .payload = payload,
                               .number = message,
                               .cause = last_event()});

@@ -139,7 +139,8 @@ NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& fir
   context.may_count_ticks = !first.abilities.has(Ability::timeout_timers);
   context.has_threads = first.abilities.has(Ability::threads);
   context.survives_damaged_files = first.abilities.has(Ability::damaged_files);
-  context.takes_commands = first.takes_commands() && why_no_commands(scenario).empty();
+  context.takes_commands = first.takes_commands() && scenario.has(first, Ability::commands) &&
+                           why_no_commands(scenario).empty();
   return context;
 }
 
@@ -230,6 +231,17 @@ void speed_up_clients(Scenario& scenario, Time start, Duration trip_time, Durati
   workload.arrivals = Closed{.think = Distribution::constant(think), .total = sessions};
 }
 
+// A built-in follower ignores a command, whereas a real server would pass it on. So real servers
+// get only one copy, and only of a command that their client has.
+void adapt_command(Administer& order, const NodeGroup& group, Stream& random) {
+  const Traits traits = group.traits();
+  if (traits.black_box)
+    order.nodes = Selector::of(group.states_leader() ? Role::leader : Role::any);
+  if (traits.commands.empty() || std::ranges::count(traits.commands, order.command) > 0) return;
+  order.command = traits.commands[random.below(traits.commands.size())];
+  order.node = Selector::of(Role::any);
+}
+
 // Adds those of the drawn faults that suit the scenario, which the nemesis does not see.
 void add_faults(Scenario& scenario, std::vector<Fault> drawn, Stream& random) {
   const bool has_operator =
@@ -237,6 +249,8 @@ void add_faults(Scenario& scenario, std::vector<Fault> drawn, Stream& random) {
   for (Fault& fault : drawn) {
     if (fault.action.is<DoubleSubmit>() && scenario.workload->has_retries_off()) continue;
     if (fault.action.is<FireTimer>() && !scenario.all_have(Ability::named_timers)) continue;
+    if (auto* order = fault.action.get_if<Administer>())
+      adapt_command(*order, scenario.groups.front(), random);
     if (scenario.network.uses(Transport::tcp)) adapt_to_tcp(fault, scenario, random);
     if (!destroys_quorum(fault, scenario, has_operator))
       scenario.faults.push_back(std::move(fault));
@@ -571,7 +585,8 @@ bool adds_liveness(const Profile& profile, const Scenario& scenario) {
 }
 
 std::string_view why_no_commands(const Scenario& scenario) {
-  if (scenario.groups.size() > 1) return "other groups may rely on its members";
+  if (scenario.groups.size() > 1 && !has_only_auditors(scenario))
+    return "other groups may rely on its members";
   // A command names the voters in a bit mask.
   constexpr std::uint32_t voter_mask_bits = 64;
   if (scenario.groups.front().count >= voter_mask_bits) return "it has more than 63 nodes";

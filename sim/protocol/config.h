@@ -95,6 +95,10 @@ struct Traits {
   // Whether `quorums` holds for a group that takes commands, until a node states other voters.
   // Otherwise the quorum is a guess, unless the nodes state Reconfigured at their start.
   bool states_voters = false;
+  // Sweeps send only these commands. If the list is empty, they may send any.
+  std::span<const Administration> commands = {};
+  // This is set for real servers.
+  std::optional<BlackBox> black_box = {};
   // Requests wait in the nodes' queues once the limit of this option is reached. It is empty if no
   // single option decides that.
   std::string_view queueing_option = {};

@@ -191,6 +191,16 @@ struct OperatorCommand {
   }
 };
 
+// A real server takes only bytes, so the operator's commands reach it through a client. Nor does it
+// state its membership, so the simulator follows the voters from outside; see check/voters.h.
+struct BlackBox {
+  // So many nodes of the group vote at first, and only commands change that. 0 if that is unknown.
+  std::uint32_t first_voters = 0;
+  bool logs_voters = false;  // A pattern turns lines of its log into the fact Reconfigured.
+
+  bool shows_voters() const { return first_voters > 0 || logs_voters; }
+};
+
 // A proxy's number for a request that it has taken in.
 using Ticket = Id<struct TicketTag>;
 

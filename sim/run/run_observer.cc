@@ -185,6 +185,9 @@ OccurrenceMask RunObserver::wants() const {
     if (group == target_group_) decided_log_.execute(kind.executed(*seen.fact));
   } else if (seen.fact->is<Routed>()) {
     ++routed_requests_;
+  } else if (const auto* answer = seen.fact->get_if<CommandAnswered>()) {
+    const std::size_t commanded = group_of(answer->sent_to);
+    if (voters_[commanded].hear(*answer)) see_new_voters(commanded, seen.at);
   } else if (membership_facts_.contains(kind) && voters_[group].hear(heard)) {
     see_new_voters(group, seen.at);
   }

@@ -245,7 +245,8 @@ std::string why_lacking(Ability ability) {
     case Ability::threads:
       return R"(its nodes run no program with "threads")";
     case Ability::commands:
-      return "its nodes do not serve the operation administer";
+      return "its nodes do not serve the operation administer; a real server needs a workload, "
+             R"(and a client with "commands")";
     case Ability::named_timers:
       return "its nodes keep their timers to themselves";
     case Ability::gray_failures:

@@ -42,6 +42,16 @@ std::any Scenario::default_config(const NodeGroup& group) const {
   return config;
 }
 
+namespace {
+
+bool is_asked(const Scenario& scenario, const NodeGroup& group) {
+  if (scenario.client_count() == 0) return false;
+  const std::string& target = scenario.workload->target;
+  return group.name == (target.empty() ? scenario.groups.front().name : target);
+}
+
+}  // namespace
+
 const ClientDialect* Scenario::dialect() const {
   for (const NodeGroup& group : groups) {
     if (group.program && group.program->dialect != nullptr) return group.program->dialect;
@@ -58,6 +68,7 @@ bool Scenario::has(const NodeGroup& group, Ability ability) const {
     case Ability::disk:
       return group.algorithm->writes;
     case Ability::commands:
+      if (group.traits().black_box && !is_asked(*this, group)) return false;
       return group.support(Operation::administer).served || group.takes_commands();
     case Ability::visible_log:
       return group.traits().replicates_log || group.abilities.has(ability);
@@ -107,6 +118,9 @@ std::vector<Group> Scenario::node_groups() const {
     all.back().members = group.members;
     all.back().quorums = traits.quorums;
     all.back().non_voters_stand = traits.non_voters_stand;
+    all.back().black_box = traits.black_box;
+    if (traits.black_box && is_asked(*this, group))
+      all.back().operators_client = {server_count() + 1};
     all.back().states_leader = group.states_leader();
     for (const NodeId node : all.back().nodes) all.back().configs.push_back(&group.config_of(node));
     all.back().algorithm = group.algorithm->name;

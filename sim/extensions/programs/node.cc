@@ -77,6 +77,7 @@ class ProgramNode final : public Process {
 
   void start(StepContext& context) override {
     booted_ = context.monotonic;
+    if (server() != nullptr) begin_as_member_or_spare(context);
     JsonWriter w = begin_event("boot", context);
     w.member("self", context.self.value).key("members").begin_array();
     for (const NodeId member : context.members) w.value(member.value);
@@ -122,8 +123,12 @@ class ProgramNode final : public Process {
       const Request& request = pools.requests()[payload.slot];
       write_request(w.member("from", from.value), request);
       // The program of a real server's client runs as a sidecar of Ballast's own client.
-      if (const NodeId named = context.main ? context.main->named_server_of(request.id) : NodeId{})
-        w.member("server", named.value);
+      if (context.main != nullptr) {
+        const OperatorCommand* command = request.id.client ? nullptr : pools.command_of(request.id);
+        const NodeId named =
+            command != nullptr ? command->sent_to : context.main->named_server_of(request.id);
+        if (named) w.member("server", named.value);
+      }
       ask(w, context);
     } else if (payload.type == Pools::answer_type) {
       JsonWriter w = begin_event("reply", context);
@@ -358,8 +363,7 @@ class ProgramNode final : public Process {
     if (has_ended_) step.exit();
     // Without `restart`, the end was a known failure, or allowed. Its peers then get time to notice
     // it.
-    if (has_ended_ && !is_stopping_)
-      step.restart(server()->restart.value_or(server()->max_timeout));
+    if (has_ended_ && !is_stopping_) step.restart(time_until_restart(context));
     if (failed_ || has_ended_) return;
     event.end_object();
     try {
@@ -453,6 +457,71 @@ class ProgramNode final : public Process {
     return true;
   }
 
+  // Counts the commands so far that may have removed this node.
+  static std::ptrdiff_t removals_of(const StepContext& context) {
+    return std::ranges::count_if(context.pools->commands, [&](const OperatorCommand& each) {
+      return each.what() == Administration::remove && !each.was_refused() &&
+             each.request.command.value == context.self.value;
+    });
+  }
+
+  void begin_as_member_or_spare(const StepContext& context) {
+    removals_at_boot_ = removals_of(context);
+    if (std::exchange(has_booted_, true) ||
+        !server()->is_spare(settings_.site->index_of(context.self)))
+      return;
+    is_spare_ = true;
+    if (!server()->join.empty()) version_ = join_version;
+  }
+
+  // Whether the node may be no member of its cluster: it has not yet been ready since it began as a
+  // spare, or since the operator has asked for its removal. Servers end in that state, as etcd
+  // does.
+  bool may_be_outside(const StepContext& context) const {
+    return is_spare_ || removals_of(context) > removals_before_joining_;
+  }
+
+  void note_joining() {
+    if ((!is_spare_ && version_ != join_version) || !is_ready()) return;
+    is_spare_ = false;
+    removals_before_joining_ = removals_at_boot_;
+  }
+
+  // Returns whether the node may be outside its cluster, and if so notes its end.
+  bool accept_end_of_outsider(const Value& answer, const StepContext& context) {
+    if (answer.find("segfault") != nullptr || !may_be_outside(context)) return false;
+    if (!server()->join.empty()) version_ = join_version;
+    if (!std::exchange(has_ended_outside_, true)) {
+      report_.warnings.insert(
+          Note("non_member_ended",
+               formatted("as it may, a server that was removed or had not yet joined ended{}",
+                         get(answer, "ended").text)));
+    }
+    return true;
+  }
+
+  // Without `join`, a removed server would only end again.
+  Duration time_until_restart(const StepContext& context) const {
+    constexpr Duration for_good = 86'400_s;
+    const bool stays_out = server()->join.empty() && !is_spare_ && may_be_outside(context);
+    return server()->restart.value_or(stays_out ? for_good : server()->max_timeout);
+  }
+
+  void state_logged_voters(const Value& names, StepContext& context) {
+    std::uint64_t voters = 0;
+    for (const Value& name : names.children) {
+      const NodeId node = settings_.site->resolve(name.text, 0);
+      if (!node || node.value > 63) {
+        throw ProgramError{scenario_is_wrong,
+                           formatted(": voters.log has found {}, which is neither the name nor the "
+                                     "address of a node up to n63",
+                                     in_quotes(name.text))};
+      }
+      voters |= std::uint64_t{1} << (node.value - 1);
+    }
+    append(context.effects->facts_ahead, Reconfigured{{}, voters});
+  }
+
   // Counts the lines of this step for each pattern of `never_logs`, and reports the first that has
   // matched.
   void judge_log(const Value& answer, StepContext& context) {
@@ -484,6 +553,7 @@ class ProgramNode final : public Process {
     for (const Value& goal : get(answer, "goals").children)
       context.effects->reached |= std::uint64_t{1} << integer_of(goal).value_or(0);
     if (server() != nullptr) judge_log(answer, context);
+    if (const Value* voters = answer.find("voters")) state_logged_voters(*voters, context);
     if (answer.find("command_ends") != nullptr) {
       for (const CommandEnd& end : member_as<std::vector<CommandEnd>>(answer, "command_ends"))
         state_end(end, settings_.known_failures, report_.tallies, *context.effects);
@@ -493,11 +563,11 @@ class ProgramNode final : public Process {
     if (const Value* why = answer.find("real_change"))
       throw ProgramError{changes_real_file, why->text};
     const Value* ended = answer.find("ended");
-    if (ended == nullptr) return;
+    if (ended == nullptr) return note_joining();
     const std::string& words = get(answer, "last_words").text;
     const FailureName failure = FailureName::of_server_end(words.empty() ? "(none)" : words);
-    if (!server()->restart && answer.find("stopped") == nullptr &&
-        !accept_giving_up(answer, context.monotonic) && !set_aside(failure)) {
+    if (answer.find("stopped") == nullptr && !accept_end_of_outsider(answer, context) &&
+        !server()->restart && !accept_giving_up(answer, context.monotonic) && !set_aside(failure)) {
       context.effects->broken_rule = {.rule = {"server_ended", "the server ended"},
                                       .detail = ended->text,
                                       .quote = words,
@@ -540,6 +610,12 @@ class ProgramNode final : public Process {
   std::uint64_t damage_count_ = 0;          // This includes the pending damage.
   std::optional<Time> failed_sync_;         // This is the latest one of this incarnation.
   bool has_given_up_ = false;
+  // These serve may_be_outside().
+  bool has_booted_ = false;
+  bool is_spare_ = false;
+  bool has_ended_outside_ = false;
+  std::ptrdiff_t removals_at_boot_ = 0;
+  std::ptrdiff_t removals_before_joining_ = 0;
   bool is_stopping_ = false;
   bool has_ended_ = false;
   bool is_thawing_ = false;

@@ -127,12 +127,19 @@ AlgorithmInfo algorithm_of(const Program& program, std::span<const std::string_v
 
 Traits Settings::traits() const {
   const Hello& hello = program->hello();
+  std::optional<BlackBox> black_box;
+  if (const ServerSpec* server = program->server()) {
+    black_box =
+        server->voters ? BlackBox{server->voters->first, !server->voters->log.empty()} : BlackBox{};
+  }
   return {.inactivity_timeout = hello.max_timeout,
           .states_leader = program->server() != nullptr && program->server()->states_leader(),
           .tolerates_disruptive_servers = hello.tolerates_disruptive_servers,
           .non_voters_stand = hello.non_voters_stand,
           .removes_duplicates = hello.removes_duplicates,
           .uses_tcp = program->server() != nullptr,
+          .commands = hello.commands,
+          .black_box = black_box,
           .term_field = hello.term_field};
 }
 

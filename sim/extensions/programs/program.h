@@ -48,6 +48,7 @@ struct Hello {
   bool tolerates_disruptive_servers = false;
   bool non_voters_stand = false;
   std::string term_field{Traits{}.term_field};
+  std::vector<Administration> commands;  // The built-in client of a real server offers these.
   std::vector<GoalInfo> goals;           // Only a real server has these; see ServerSpec::coverage.
   std::vector<std::string_view> events;  // ServerSpec::facts states these user events.
 };

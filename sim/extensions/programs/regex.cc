@@ -41,6 +41,24 @@ std::optional<std::vector<std::string_view>> Regex::search(std::string_view text
   return groups;
 }
 
+std::vector<std::vector<std::string_view>> Regex::search_all(std::string_view text) const {
+  std::vector<std::vector<std::string_view>> matches;
+  for (auto found = search(text); found && !found->front().empty(); found = search(text)) {
+    text = {found->front().end(), text.end()};
+    matches.push_back(std::move(*found));
+  }
+  return matches;
+}
+
+std::string_view Regex::named_group(std::span<const std::string_view> groups,
+                                    std::string_view name) const {
+  const std::vector<std::string> names = group_names();
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    if (names[i] == name && !groups[i].empty()) return groups[i];
+  }
+  return {};
+}
+
 std::vector<std::string> Regex::group_names() const {
   if (empty()) return {};
   std::vector<std::string> names(group_count_of(*compiled_));

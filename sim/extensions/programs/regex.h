@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,6 +35,11 @@ class Regex {
   // Finds the leftmost match within the text, and returns its groups as views of the text. Group 0
   // is the match itself. A group that takes no part in the match is empty.
   std::optional<std::vector<std::string_view>> search(std::string_view text) const;
+  // Returns the groups of each match in turn.
+  std::vector<std::vector<std::string_view>> search_all(std::string_view text) const;
+  // Returns the text that the first group of this name has matched in a result of search().
+  std::string_view named_group(std::span<const std::string_view> groups,
+                               std::string_view name) const;
   // Returns the name of each of those groups, which is empty for a group without a name.
   std::vector<std::string> group_names() const;
 

@@ -51,8 +51,10 @@ struct Group {
   std::vector<const std::any*> configs = {};  // by node, as `nodes`; refers to the scenario
   // By node: its place in network.zones, from 1, or 0 for none. Empty if the network has no zones.
   std::vector<std::uint32_t> zones = {};
-  std::vector<std::string> members = {};  // the names of the groups that its nodes talk to
-  bool states_leader = false;             // See NodeGroup::states_leader().
+  std::vector<std::string> members = {};   // the names of the groups that its nodes talk to
+  bool states_leader = false;              // See NodeGroup::states_leader().
+  std::optional<BlackBox> black_box = {};  // See Traits.
+  NodeId operators_client = {};  // This client sends the commands for a black box that has one.
 
   // The options of one of the nodes as the scenario gives them, without the effects of connect().
   // Null if they have another type.

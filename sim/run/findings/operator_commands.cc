@@ -93,7 +93,10 @@ std::optional<Time> OperatorCommands::time_of_change(const Fault& fault, std::si
     return each.fulfils(order.command, order.value(), all);
   };
   const std::vector<CommittedMembership>& known = groups_[group].memberships;
-  if (known.empty()) return accepted_at;
+  // The log of a real server shows only the voters.
+  const bool hides_learners = run_.scenario.groups[group].traits().black_box.has_value();
+  if (known.empty() || (hides_learners && order.command == Administration::add_learner))
+    return accepted_at;
   const auto later = std::ranges::lower_bound(known, fault.at, {}, &CommittedMembership::at);
   if (later == known.begin() ? fulfils({}) : fulfils(later[-1])) return accepted_at;
   const auto first = std::find_if(later, known.end(), fulfils);
@@ -127,8 +130,9 @@ std::optional<Time> OperatorCommands::time_of_effect(const Fault& fault,
       run_.observer.group_of(answer != nullptr ? answer->by : nodes_of(order.nodes).front());
   std::optional<Time> accepted_at;
   if (answer != nullptr && answer->outcome == Outcome::ok) accepted_at = answer->at;
+  if (group == run_.scenario.groups.size()) return accepted_at;
   if (changes_members(order.command)) return time_of_change(fault, group, accepted_at);
-  if (order.command == Administration::transfer_leadership && group < run_.scenario.groups.size() &&
+  if (order.command == Administration::transfer_leadership &&
       run_.observer.leaders().states_leader(group))
     return time_of_transfer(fault, group, accepted_at);
   return accepted_at;

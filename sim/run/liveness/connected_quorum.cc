@@ -4,6 +4,8 @@
 #include <span>
 #include <vector>
 
+#include "sim/run/liveness/excuses.h"
+
 namespace ballast {
 namespace {
 
@@ -54,15 +56,30 @@ bool has_connected_quorum(const Scenario& scenario, const World& world,
   return false;
 }
 
+// Returns the voters of the groups of servers. Real servers need all their nodes unless their
+// voters are known and have never changed. Returns nothing if even that may be too few.
+std::optional<std::vector<Voters>> certain_voters(const RunView& run) {
+  std::vector<Voters> all;
+  for (std::size_t g = 0; g < run.scenario.groups.size(); ++g) {
+    const Voters& voters = run.observer.voters()[g];
+    if (!why_voters_may_be_gone(run, g).empty()) return std::nullopt;
+    const bool is_guess = run.scenario.groups[g].traits().black_box &&
+                          (!voters.are_stated() || voters.have_changed());
+    all.push_back(is_guess
+                      ? Voters({.name = {}, .nodes = voters.members(), .quorums = quorum::Grid{1}})
+                      : voters);
+  }
+  return all;
+}
+
 }  // namespace
 
 bool ConnectedQuorum::update(const RunView& run) {
   const std::uint64_t invoked = run.observer.history().invoked_count();
   if (run.observer.connectivity_changes() != seen_changes_) {
     seen_changes_ = run.observer.connectivity_changes();
-    const std::span voters(run.observer.voters());  // The last group is that of the clients.
-    exists_ =
-        has_connected_quorum(run.scenario, run.world, voters.first(run.scenario.groups.size()));
+    const std::optional<std::vector<Voters>> voters = certain_voters(run);
+    exists_ = voters && has_connected_quorum(run.scenario, run.world, *voters);
     last_change_at_ = run.world.now();
     invoked_before_change_ = invoked;
   }

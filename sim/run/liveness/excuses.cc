@@ -79,10 +79,32 @@ std::string voters_lost(const MissedDeadline& missed) {
   return "the voters changed, and too few of them can start";
 }
 
+std::string voters_unknown(const MissedDeadline& missed) {
+  for (std::size_t g = 0; g < missed.run.scenario.groups.size(); ++g) {
+    if (std::string why = why_voters_may_be_gone(missed.run, g); !why.empty()) return why;
+  }
+  return {};
+}
+
+// A server may keep some nodes as learners, as Vault does at first, or drop dead ones by itself.
+std::string servers_quorum_guessed(const MissedDeadline& missed) {
+  for (std::size_t g = 0; g < missed.run.scenario.groups.size(); ++g) {
+    const NodeGroup& group = missed.run.scenario.groups[g];
+    const Voters& voters = missed.run.observer.voters()[g];
+    if (!group.traits().black_box || voters.are_stated() ||
+        std::ranges::includes(missed.core->nodes, voters.members()))
+      continue;
+    return "a majority of " + in_quotes(group.name) +
+           R"( stalled, but it may be no quorum; add "voters": "all" to the group )"
+           "if all its nodes always vote, or else the pattern of the voters in its log";
+  }
+  return {};
+}
+
 std::string quorum_guessed(const MissedDeadline& missed) {
   for (std::size_t g = 0; g < missed.run.scenario.groups.size() && !missed.is_all_healed; ++g) {
     const NodeGroup& group = missed.run.scenario.groups[g];
-    if (!group.takes_commands() || group.traits().states_voters ||
+    if (!group.takes_commands() || group.traits().states_voters || group.traits().black_box ||
         missed.run.observer.voters()[g].are_stated())
       continue;
     return in_quotes(group.name) +
@@ -198,7 +220,9 @@ constexpr ExcuseRule excuse_rules[] = {
     {"clients_idle", clients_idle, Excuse::Scope::run_unless_optional},
     // The healed nodes must be a connected quorum that is allowed to serve.
     {"server_disabled", server_disabled, Excuse::Scope::run},
+    {"voters_unknown", voters_unknown, Excuse::Scope::run, /*needs_no_core=*/true},
     {"voters_lost", voters_lost, Excuse::Scope::run},
+    {"quorum_guessed", servers_quorum_guessed, Excuse::Scope::sweep},
     {"quorum_guessed", quorum_guessed, Excuse::Scope::run, /*needs_no_core=*/true},
     {"no_path", no_path, Excuse::Scope::run},
     // The nodes must not be overloaded, fetching a snapshot, or out of connections.
@@ -222,9 +246,38 @@ std::optional<Excuse> find_excuse(const MissedDeadline& missed) {
 }
 
 bool has_unknown_voters(const RunView& run) {
-  return run.observer.checks().all_of<FaultTolerance>().empty() &&
-         run.observer.stated(facts<Reconfigured, VotersChanged>()) == 0 &&
-         was_told_to_change_voters(run.world);
+  return std::ranges::any_of(run.observer.voters(), &Voters::have_changed) ||
+         (run.observer.checks().all_of<FaultTolerance>().empty() &&
+          run.observer.stated(facts<Reconfigured, VotersChanged>()) == 0 &&
+          was_told_to_change_voters(run.world));
+}
+
+// The operator may have added a node that never runs as a member, and removed nodes may have ended.
+// So an added voter counts only while it is ready.
+std::string why_voters_may_be_gone(const RunView& run, std::size_t group) {
+  const std::optional<BlackBox> box = run.scenario.groups[group].traits().black_box;
+  if (!box) return {};
+  const Voters& voters = run.observer.voters()[group];
+  const std::string name = in_quotes(run.scenario.groups[group].name);
+  std::vector<NodeId> usable = voters.members();
+  for (const OperatorCommand& each : run.world.pools().commands) {
+    if (run.observer.group_of(each.sent_to) != group || !changes_members(each.what()) ||
+        each.was_refused())
+      continue;
+    if (!voters.are_stated())
+      return formatted(R"(the operator has changed the members of {}, which has no "voters")",
+                       name);
+    if (each.outcome != Outcome::ok && !box->logs_voters &&
+        each.what() != Administration::add_learner)
+      return formatted("the voters of {} are unknown, because the outcome of the command of {} is",
+                       name, to_brief_text(each.issued));
+    std::erase_if(usable, [&](NodeId node) {
+      const bool is_named =
+          each.what() == Administration::set_voters || node.value == each.request.command.value;
+      return is_named && !(run.world.is_up(node) && run.world.process(node).is_ready());
+    });
+  }
+  return voters.can_go_on(usable) ? "" : formatted("too few voters of {} have joined it", name);
 }
 
 }  // namespace ballast

@@ -52,7 +52,12 @@ std::optional<Excuse> find_excuse(const MissedDeadline& missed);
 
 // Whether an admin command may have changed the set of voters, although no node has reported a
 // change to the checks. It is false if the algorithm has a FaultTolerance, which tracks by itself
-// which nodes are needed.
+// which nodes are needed. For real servers it is true after any change, because nothing shows which
+// of them know of it.
 bool has_unknown_voters(const RunView& run);
+
+// Returns why this group of real servers may lack a quorum even if all its nodes run, or else an
+// empty string.
+std::string why_voters_may_be_gone(const RunView& run, std::size_t group);
 
 }  // namespace ballast

@@ -97,9 +97,11 @@ class FirstStart final : public Observer {
   std::optional<Duration> run() try {
     world_.observe(this);
     world_.boot();
+    const Site site(scenario_.peers_of(scenario_.groups.front()));
     for (NodeId node{1}; good_ && node.value <= scenario_.server_count(); node = node.next()) {
       const ServerSpec* spec = server_in(group_of(node).config);
-      while (is_awaited() && spec != nullptr && is_starting(node)) {
+      if (spec == nullptr || spec->is_spare(site.index_of(node))) continue;
+      while (is_awaited() && is_starting(node)) {
         if (step(spec->ready.within)) continue;
         report(node,
                formatted("it is not ready after {}; {}", spec->ready.within,
@@ -233,8 +235,10 @@ bool find_executables_of_versions(const Scenario& scenario, NodeGroup& group, Re
           std::filesystem::path(guest.directory) / scenario_path(guest.file);
       group.program->digest += digest_of(launch) + digest_of_files({executable});
     } catch (const ProgramError& error) {
-      good = r.error(ErrorCode::program_failed, group.at,
-                     formatted("nodes.{}.versions.{}: {}", group.name, version, error.text()));
+      good = r.error(
+          ErrorCode::program_failed, group.at,
+          formatted("nodes.{}.{}: {}", group.name,
+                    version == join_version ? "join" : "versions." + version, error.text()));
     }
   }
   return good;

@@ -17,7 +17,8 @@ class SocketDialect final : public ClientDialect {
   std::optional<ClientMessage> translate(const Occurrence& message,
                                          const World& world) const override {
     const auto* segment = payload_as<StreamSegment>(world.pools(), message.payload);
-    if (segment == nullptr || !segment->server || segment->kind > SegmentKind::Data)
+    if (segment == nullptr || !segment->server || !segment->request.id.client ||
+        segment->kind > SegmentKind::Data)
       return std::nullopt;
     return ClientMessage{.request = segment->request, .server = segment->server};
   }
@@ -134,6 +135,8 @@ std::vector<std::string> problems_of(Scenario& scenario, const NodeGroup& group)
       problems.emplace_back(
           " gets only the bytes that its client sends; remove workload.value_size, and see "
           "client.max_value_size");
+    if (spec->voters && Site(scenario.peers_of(group)).nodes_of(group.name).back().value > 63)
+      problems.emplace_back(".voters can follow only the nodes up to n63");
     if (spec->handles_corruption && group.count < 3)
       scenario.notes.push_back(
           no_effect_note(formatted("nodes.{}.handles_corruption", group.name),

@@ -20,16 +20,6 @@ std::string without_tabs(std::string line) {
   return line;
 }
 
-// Returns the first text that a group of this name has matched.
-std::string_view named_group(const Regex& regex, std::span<const std::string_view> groups,
-                             std::string_view name) {
-  const std::vector<std::string> names = regex.group_names();
-  for (std::size_t i = 0; i < groups.size(); ++i) {
-    if (names[i] == name && !groups[i].empty()) return groups[i];
-  }
-  return {};
-}
-
 // Writes a field of a user event. It becomes a number only if that keeps its digits, so that the
 // ids "007" and "7" remain different.
 void write_field(JsonWriter& w, std::string_view text) {
@@ -110,6 +100,7 @@ class ServerChannel final : public Channel {
     seen_.is_ready = spec_.ready.is_at_once;
     if (seen_.is_ready) incarnation_->note_ready();  // Being ready then says nothing about a gap.
     commands_ = {};
+    seen_.is_restart = !get(event, "journal").children.empty();
     seen_.new_version = get(get(event, "machine"), "new_version").text;
   } catch (ProgramError& error) {
     const std::string_view package = package_of(server_name(launch_));
@@ -167,7 +158,8 @@ class ServerChannel final : public Channel {
       w.member("refused",
                ": a node has only a part of /proc and /sys, and it ended with: " + words);
     }
-    if (!seen_.new_version.empty() && !seen_.is_ready && !incarnation_->is_stopping()) {
+    if (!seen_.new_version.empty() && seen_.new_version != join_version && !seen_.is_ready &&
+        !incarnation_->is_stopping()) {
       incarnation_->report().warnings.insert(
           Note("version_ended_at_start", formatted("versions.{} ended before it was ready; its "
                                                    "command or configuration may be wrong, because "
@@ -188,7 +180,8 @@ class ServerChannel final : public Channel {
         !version.empty() && !std::exchange(seen_.has_named_version, true)) {
       note_use(unstarted(version));
       lines.begin_array()
-          .value("Ballast starts the version " + visible(version))
+          .value(version == join_version ? "Ballast starts the command join"
+                                         : "Ballast starts the version " + visible(version))
           .value(true)
           .end_array();
     }
@@ -213,6 +206,7 @@ class ServerChannel final : public Channel {
     incarnation_->write_members(w.end_array().key("log").raw(log));
     if (!ends.empty()) write_json(w.key("command_ends"), ends);
     if (!reached_goals_.empty()) write_json(w.key("goals"), std::exchange(reached_goals_, {}));
+    if (!voters_.empty()) write_json(w.key("voters"), std::exchange(voters_, {}));
     if (!forbidden_.empty()) {
       w.key("forbidden").begin_object();
       for (const auto& [name, line] : std::exchange(forbidden_, {})) w.member(name, line);
@@ -262,6 +256,18 @@ class ServerChannel final : public Channel {
     }
   }
 
+  // Returns whether the line lists the voters. What a restarted server logs before it is ready
+  // comes from its disk, and may be out of date.
+  bool read_voters(std::string_view line) {
+    if (!spec_.voters || (seen_.is_restart && !seen_.is_ready)) return false;
+    const auto matches = spec_.voters->log.search_all(line);
+    if (matches.empty()) return false;
+    note_use(unmatched("voters.log"));
+    voters_.clear();
+    for (const auto& groups : matches) voters_.emplace_back(groups[1]);
+    return true;
+  }
+
   // Returns whether the line is notable.
   bool read_line(std::string_view line, std::size_t line_end, JsonWriter& effects) {
     // A pattern may have been written for the server's own output, or for the log of a result.
@@ -283,12 +289,13 @@ class ServerChannel final : public Channel {
       forbidden_.try_emplace(name, excerpt(as_logged));
       is_notable = true;
     }
+    is_notable |= read_voters(as_logged);
     for (const auto& [role, regex, at] : spec_.roles.members) {
       const auto groups = search(regex);
       if (!groups) continue;
       note_use(unmatched("roles." + role));
       is_notable |= std::exchange(seen_.role, role) != role;
-      seen_.term = named_group(regex, *groups, "term");
+      seen_.term = regex.named_group(*groups, "term");
     }
     for (const auto& [fact, regex, at] : spec_.facts.members) {
       const auto groups = search(regex);
@@ -303,7 +310,7 @@ class ServerChannel final : public Channel {
       effects.key("fact").begin_object().key(fact).begin_object();
       for (const std::string& field : fields)
         (is_registered ? write_group : write_field)(effects.key(field),
-                                                    named_group(regex, *groups, field));
+                                                    regex.named_group(*groups, field));
       effects.end_object().end_object().end_object();
     }
     return is_notable;
@@ -317,11 +324,14 @@ class ServerChannel final : public Channel {
     std::string role, term;
     std::string new_version;  // This is set if the last incarnation has run another version.
     bool has_named_version = false;
+    bool is_restart = false;
     bool has_ready_line = false, is_ready = false;
     bool has_listened = false, has_ended = false;
     RecentOutput recent_output;
   } seen_;
   std::vector<std::uint32_t> reached_goals_;  // These index ServerSpec::coverage, for one answer.
+  std::vector<std::string>
+      voters_;  // These are names or addresses, from the last list of an answer.
   // This holds the first line of one answer that each pattern of `never_logs` has matched.
   std::map<std::string, std::string> forbidden_;
   // For each fact of the last answer, this says where its line ends in the output of that step.

@@ -197,16 +197,17 @@ std::uint32_t Site::index_of(NodeId node) const {
   return node.value - addresses_.servers - 1;
 }
 
+std::map<std::string, std::string> Site::placeholders_of(NodeId node) const {
+  return {{"name", name_of_node(node)},
+          {"number", std::to_string(node.value)},
+          {"index", std::to_string(index_of(node))},
+          {"address", to_text(SocketAddress{addresses_.ip_of(node)})}};
+}
+
 // {each GROUP, "SEPARATOR": TEXT} repeats the text for each node of the group, by default on lines
 // of their own. `first` in place of `each` takes only the first node, and `rest` all others.
 std::string Site::expand(std::string_view text, NodeId node, TemplateUse& use) const {
   static const Regex head(R"j(^\{(each|first|rest) ([^,:]+)(, *"([^"]*)")?: ?)j");
-  const auto values_of = [&](NodeId of) -> std::map<std::string, std::string> {
-    return {{"name", name_of_node(of)},
-            {"number", std::to_string(of.value)},
-            {"index", std::to_string(index_of(of))},
-            {"address", to_text(SocketAddress{addresses_.ip_of(of)})}};
-  };
   std::string out;
   for (std::size_t at = 0;
        (at = std::min({text.find("{each "), text.find("{first "), text.find("{rest ")})) != none;) {
@@ -226,11 +227,12 @@ std::string Site::expand(std::string_view text, NodeId node, TemplateUse& use) c
     if ((*parts)[1] != "first") use.listed_groups.emplace((*parts)[2]);
     std::vector<std::string> items;
     for (const NodeId each : nodes)
-      items.push_back(filled_in(text.substr(0, end).substr((*parts)[0].size()), values_of(each)));
+      items.push_back(
+          filled_in(text.substr(0, end).substr((*parts)[0].size()), placeholders_of(each)));
     out += joined(items, (*parts)[3].empty() ? "\n" : (*parts)[4]);
     text.remove_prefix(end + 1);
   }
-  return filled_in(out.append(text), values_of(node));
+  return filled_in(out.append(text), placeholders_of(node));
 }
 
 // Names, and the user and folders that the server's package would make. All users are the same. A

@@ -51,6 +51,11 @@ class Site {
   // Takes the name or the address of a server; none for any other.
   NodeId resolve(const std::string& host, Port port) const;
 
+  // Returns the place of a node in its group, from 0.
+  std::uint32_t index_of(NodeId node) const;
+  // Returns the values of {name}, {number}, {index} and {address}.
+  std::map<std::string, std::string> placeholders_of(NodeId node) const;
+
   // The machine of a node, with its command and files filled in. A version is one of the group's
   // `versions`, or empty for the group's own command and configuration.
   MachineSetup setup_of(NodeId node, const Settings& settings, TemplateUse& use,
@@ -67,7 +72,6 @@ class Site {
  private:
   std::string add_host(const std::string& host, const std::string& owner);
   std::string name_of_node(NodeId node) const;
-  std::uint32_t index_of(NodeId node) const;
   std::string expand(std::string_view text, NodeId node, TemplateUse& use) const;
   std::vector<InstalledFile> system_files(NodeId node, const std::string& server) const;
 

@@ -12,7 +12,22 @@ namespace {
 // No revision is negative, so etcd's inner transaction applies only if the key is expected to be
 // missing. A replica of Redis refuses GETEX, so a read never returns its stale copy.
 constexpr std::string_view presets[] = {
-    R"j({"port": 2379, "base64": true, "operations": {
+    R"j({"port": 2379, "base64": true,
+      "failed": "etcdserver: (unhealthy cluster|re-configuration failed|member not found|)j"
+    R"j(Peer URLs already|can only promote|too many learner|not leader|bad leader transferee|)j"
+    R"j(rpc not supported for learner)",
+      "commands": {
+      "list_members": {"send": "POST /v3/cluster/member/list", "body": "{}",
+        "value": "\"ID\": ?\"(?P<id>\\d+)\"[^{}]*?\"peerURLs\": ?\\[\"\\w+://(?P<node>[^:\"]+)"},
+      "add_learner": {"send": "POST /v3/cluster/member/add",
+        "body": "{\"peerURLs\":[\"http://{address}:2380\"],\"isLearner\":true}"},
+      "add_voter": {"send": "POST /v3/cluster/member/add",
+        "body": "{\"peerURLs\":[\"http://{address}:2380\"]}"},
+      "promote": {"send": "POST /v3/cluster/member/promote", "body": "{\"ID\":\"{member_id}\"}"},
+      "remove": {"send": "POST /v3/cluster/member/remove", "body": "{\"ID\":\"{member_id}\"}"},
+      "transfer_leadership": {"send": "POST /v3/maintenance/transfer-leadership",
+        "body": "{\"targetID\":\"{member_id}\"}"}},
+      "operations": {
       "read": {"send": "POST /v3/kv/range", "body": "{\"key\":\"{key}\"}",
                "value": "\"value\": ?\"([^\"]*)\"", "absent": "^200 "},
       "write": {"send": "POST /v3/kv/put", "body": "{\"key\":\"{key}\",\"value\":\"{value}\"}"},
@@ -31,6 +46,10 @@ constexpr std::string_view presets[] = {
     R"j( 1 k{key} {expected} {value}"}}})j",
     R"j({"operations": {"work": {"send": "GET /{key}"}}})j"};
 
+constexpr std::array commands_of_servers{Administration::transfer_leadership,
+                                         Administration::add_learner, Administration::add_voter,
+                                         Administration::remove};
+
 template <class Spec>
 void read_members(ObjectReader& object, Spec& spec) {
   Spec::fields.each([&]<class T>(const Field<Spec, T>& field) {
@@ -44,14 +63,38 @@ bool has_words(const std::string& command) try {
   return false;
 }
 
-// Returns what is wrong; empty if nothing is.
-std::string_view problem_of(const ClientSpec& client, std::string_view name,
-                            const OperationSpec& operation) {
+// These three return what is wrong, or an empty text.
+std::string_view problem_of_request(const ClientSpec& client, const OperationSpec& operation) {
   const bool is_http = client.protocol == WireProtocol::http;
   if (is_http && operation.send.find(' ') == std::string::npos)
     return R"(needs "send" with a method and a path, as in "GET /kv/{key}")";
   if (!is_http && (!has_words(operation.send) || !operation.body.empty()))
     return R"(needs "send" with a command, as in "GET k{key}", and no "body")";
+  return {};
+}
+
+std::string problem_of_command(const ClientSpec& client, std::string_view name,
+                               const OperationSpec& command) {
+  std::vector<std::string_view> known{list_members_command, promote_command};
+  for (const Administration each : commands_of_servers) known.push_back(name_of(each));
+  if (std::ranges::count(known, name) == 0) return "is no command; expected " + one_of(known);
+  if (const auto problem = problem_of_request(client, command); !problem.empty())
+    return std::string(problem);
+  if (name == list_members_command) {
+    return std::ranges::is_permutation(fields_of(command.value), std::array{"id", "node"})
+               ? ""
+               : R"j(needs "value", a pattern with the groups (?P<id>...) and (?P<node>...))j";
+  }
+  if (!command.value.empty()) return R"(has no result; remove "value")";
+  if ((name == promote_command || command.needs_member_id()) &&
+      client.commands.find(list_members_command) == nullptr)
+    return "needs the members' ids; add the command list_members";
+  return {};
+}
+
+std::string_view problem_of(const ClientSpec& client, std::string_view name,
+                            const OperationSpec& operation) {
+  if (const auto problem = problem_of_request(client, operation); !problem.empty()) return problem;
   if (is_custom(operation_named(name))) {
     return operation.value.empty()
                ? ""
@@ -88,13 +131,19 @@ bool check_client(const Value& v, const ClientSpec& client, Reader& r) {
         R"(mixes protocols: "headers" is for http, and "sentinel" and "on_connect" are for resp)");
   if (!std::ranges::all_of(client.on_connect, has_words))
     wrong(v.at, "has an empty command, or one without its closing quote");
+  for (const auto& [name, command, at] : client.commands.members) {
+    const Reader::Level commands = r.enter("commands");
+    const Reader::Level level = r.enter(name);
+    if (const std::string problem = problem_of_command(client, name, command); !problem.empty())
+      wrong(at, problem);
+  }
   const Reader::Level operations = r.enter("operations");
   for (const auto& [name, operation, at] : client.operations.members) {
     const Reader::Level level = r.enter(name);
     if (Operation named{}; !read({.kind = Value::Kind::string, .text = name, .at = at}, named, r)) {
       good = false;
     } else if (named == Operation::administer) {
-      wrong(at, "is reserved for an operator's commands; choose another name");
+      wrong(at, R"(is reserved; an operator's commands go under "commands")");
     } else if (const std::string_view problem = problem_of(client, name, operation);
                !problem.empty()) {
       wrong(at, problem);
@@ -211,6 +260,24 @@ TypeInfo make_type_info(Type<ReadySpec>, const Limits&) {
   return TypeInfo::one_of({type_info<bool>(), object_info(ReadySpec{}, ReadySpec::fields)});
 }
 
+bool read(const Value& v, VotersSpec& out, Reader& r, const Limits&) {
+  if (v.is(Value::Kind::number)) return read(v, out.first, r, {1, 63});
+  if (v.is(Value::Kind::object)) {
+    ObjectReader object(v, r);
+    read_members(object, out);
+    return object.finish() &&
+           (out.log.group_names().size() > 1 ||
+            r.wrong(get(v, "log"), R"j(a pattern with a group, as in "Voter (\\S+)")j"));
+  }
+  out.first = VotersSpec::all;
+  return v.text == "all" || r.wrong(v, R"("all", a number, or {"log": PATTERN})");
+}
+
+TypeInfo make_type_info(Type<VotersSpec>, const Limits&) {
+  return TypeInfo::one_of({type_info<std::string>(), type_info<std::uint32_t>(),
+                           object_info(VotersSpec{}, VotersSpec::fields)});
+}
+
 std::string placeholder_text(const Value& value) {
   return value.is(Value::Kind::string) ? value.text : to_json(value);
 }
@@ -259,6 +326,9 @@ std::optional<std::string> read_server(const Value& group, ObjectReader& object,
   good = check_named_patterns("coverage", spec.coverage, given, "snapshot_sent", r) && good;
   good = check_number_of_goals(spec, r) && good;
   good = check_versions(spec, r) && good;
+  if (!spec.join.empty() && !has_words(spec.join))
+    good = r.error(ErrorCode::wrong_value, get(given, "join").at,
+                   formatted("{}.join is blank, or lacks a closing quote", r.path()));
   if (!history::parse_consistency(spec.consistency)) {
     const Reader::Level level = r.enter("consistency");
     good = r.wrong(get(given, "consistency"), "a model of `ballast list consistency`");
@@ -293,7 +363,10 @@ bool ServerSpec::states_leader() const {
 }
 
 ServerSpec server_of(const Launch& launch) {
-  return member_as<ServerSpec>(parsed("{\"server\":" + launch.server + "}"), "server");
+  auto spec = member_as<ServerSpec>(parsed("{\"server\":" + launch.server + "}"), "server");
+  if (!spec.join.empty())
+    spec.versions.members.push_back({std::string(join_version), {spec.join, {}}, {}});
+  return spec;
 }
 
 std::string server_name(const Launch& launch) {
@@ -317,7 +390,10 @@ std::vector<std::string> usable_settings(const ServerSpec& spec) {
   }
   for (const auto& role : spec.roles.members) all.push_back(unmatched("roles." + role.key));
   for (const auto& fact : spec.facts.members) all.push_back(unmatched("facts." + fact.key));
-  for (const auto& version : spec.versions.members) all.push_back(unstarted(version.key));
+  for (const auto& version : spec.versions.members) {
+    if (version.key != join_version) all.push_back(unstarted(version.key));
+  }
+  if (spec.voters && !spec.voters->log.empty()) all.push_back(unmatched("voters.log"));
   if (!spec.highlight.empty()) all.push_back(unmatched("highlight"));
   return all;
 }
@@ -351,6 +427,7 @@ Hello hello_of_server(const Launch& launch, const ServerSpec& spec) {
   hello.timers = {std::string(sleep_timer)};
   hello.max_timeout = spec.max_timeout;
   hello.handles_stop = true;
+  hello.non_voters_stand = true;  // A log may not show that its node has become a voter.
   hello.handles_write_errors = spec.handles_write_errors;
   hello.linearizable = spec.consistency == ServerSpec{}.consistency;
   if (!hello.linearizable) hello.consistency = spec.consistency;
@@ -367,6 +444,10 @@ Hello hello_of_server(const Launch& launch, const ServerSpec& spec) {
     hello.operations = Program::of(client_launch(launch, *spec.client)).hello().operations;
   for (const auto& each : spec.client->operations.members)
     hello.operations.push_back(operation_named(each.key));
+  for (const Administration each : commands_of_servers) {
+    if (spec.client->commands.find(name_of(each)) != nullptr) hello.commands.push_back(each);
+  }
+  if (!hello.commands.empty()) hello.operations.push_back(Operation::administer);
   return hello;
 }
 

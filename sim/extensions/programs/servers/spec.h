@@ -66,6 +66,7 @@ struct OperationSpec {
   std::string body;
   Regex value;
   Regex absent;
+  bool needs_member_id() const { return (send + body).find("{member_id}") != std::string::npos; }
   static constexpr std::string_view name = "operation";
   static constexpr auto fields = Fields{
       field("send", &OperationSpec::send,
@@ -93,6 +94,10 @@ struct SentinelSpec {
              field("port", &SentinelSpec::port, "Their port.").at_least(1)};
 };
 
+// The entries of ClientSpec::commands, beside the names of Administration.
+inline constexpr std::string_view list_members_command = "list_members";
+inline constexpr std::string_view promote_command = "promote";
+
 BALLAST_ENUM(WireProtocol, http, resp);
 BALLAST_ENUM(ClientPreset, etcd, redis, http);
 
@@ -101,6 +106,7 @@ struct ClientSpec {
   WireProtocol protocol = WireProtocol::http;
   Port port = 80;
   Named<OperationSpec> operations;
+  Named<OperationSpec> commands;
   Regex failed;
   bool base64 = false;
   std::uint64_t max_value_size = 0;
@@ -119,6 +125,11 @@ struct ClientSpec {
       field("operations", &ClientSpec::operations,
             "The operations that the server serves, by name. A name that is not built in, "
             "such as \"transfer\", is a custom operation."),
+      field("commands", &ClientSpec::commands,
+            "The requests for the commands of the fault `administer`, by name. {name}, {address} "
+            "and {number} stand for the command's node. So does {member_id}, for which the client "
+            "first sends list_members; its `value` has the groups `id` and `node`. If there is a "
+            "promote, it replaces add_voter for a node in that list."),
       field("failed", &ClientSpec::failed,
             "Matches the answers, of any status, after which an update has certainly not "
             "happened. After any other error, its outcome is unknown."),
@@ -163,6 +174,24 @@ struct ReadySpec {
 bool read(const Value& v, ReadySpec& out, Reader& r, const Limits& = {});
 TypeInfo make_type_info(Type<ReadySpec>, const Limits&);
 
+// The JSON is "all", a number, or an object with `log`.
+struct VotersSpec {
+  static constexpr std::uint32_t all = ~std::uint32_t{0};
+  std::uint32_t first = 0;
+  Regex log;
+  static constexpr std::string_view name = "voters";
+  static constexpr auto fields = Fields{
+      field("log", &VotersSpec::log,
+            "Matches once for each voter in a line that lists them all. Its first group is the "
+            "voter's name or address.")
+          .needed()};
+};
+bool read(const Value& v, VotersSpec& out, Reader& r, const Limits& = {});
+TypeInfo make_type_info(Type<VotersSpec>, const Limits&);
+
+// The key `join` becomes a version of this name.
+inline constexpr std::string_view join_version = "(join)";
+
 // The value of a placeholder. As in a group's `config`, a number or a truth value stands for its
 // JSON.
 struct PlaceholderValue {
@@ -189,6 +218,8 @@ struct ServerSpec {
   Named<std::string> hosts;
   ReadySpec ready;
   Named<Regex> roles;
+  std::optional<VotersSpec> voters;
+  std::string join;
   Named<Regex> facts;
   Named<Regex> never_logs;
   Regex highlight;
@@ -204,6 +235,10 @@ struct ServerSpec {
   FileSystem file_system = FileSystem::ext4;
   // Whether a pattern of `roles` or `facts` shows who leads.
   bool states_leader() const;
+  // Whether the node with this place in its group, from 0, begins outside the cluster.
+  bool is_spare(std::size_t index) const {
+    return voters && voters->first > 0 && index >= voters->first;
+  }
   // 0 for any port.
   Port awaited_port() const {
     return ready.port == 0 && client && client->program.empty() ? client->port : ready.port;
@@ -226,6 +261,13 @@ struct ServerSpec {
       field("roles", &ServerSpec::roles,
             "For a server: the pattern of the log line with which it takes each role. A group "
             "named term gives the term."),
+      field("voters", &ServerSpec::voters,
+            "For a server: which nodes vote. With \"all\" or a number, so many vote at first, and "
+            "only the operator's commands change that. With `log`, the server's log tells. "
+            "Without it, only a stall of all nodes violates `liveness`."),
+      field("join", &ServerSpec::join,
+            "For a server: the command that replaces `server` on a node beyond the first `voters`, "
+            "and on one that has ended after its removal. It should wait until the node is added."),
       field("facts", &ServerSpec::facts,
             "For a server: the pattern of the log line that states each fact, with a named group "
             "for each field. Any name and fields of your own make a user event."),

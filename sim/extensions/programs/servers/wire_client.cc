@@ -68,6 +68,8 @@ class WireClient final : public DivertedClient {
   }
 
   void deliver(NodeId, PayloadRef payload, StepContext& context) override try {
+    if (payload.type == Pools::request_type)
+      return begin_command(context.pools->requests()[payload.slot], context);
     const auto found = connections_.find(context.connection);
     if (found == connections_.end()) return;
     Connection& connection = found->second;
@@ -96,6 +98,9 @@ class WireClient final : public DivertedClient {
     bool has_ended = false;
     bool has_timed_out = false;
     std::size_t replies_to_skip = 0;
+    // An operator's command has a connection of its own. This is its request, filled in.
+    std::optional<OperationSpec> command = {};
+    bool lists_members = false;
   };
   // The text of HTTP is the status, a space and the body.
   struct Reply {
@@ -104,8 +109,9 @@ class WireClient final : public DivertedClient {
     bool keeps_alive = true;
   };
 
-  const OperationSpec& operation_of(const Command& command) const {
-    return *spec_.operations.find(name_of(command.operation));
+  const OperationSpec& operation_of(const Connection& connection) const {
+    if (connection.command) return *connection.command;
+    return *spec_.operations.find(name_of(connection.end.header.request.command.operation));
   }
 
   // The size depends only on the value, so that a cas can repeat the text that was written. The
@@ -166,7 +172,91 @@ class WireClient final : public DivertedClient {
     return spec_.max_age && now - connection.opened >= *spec_.max_age;
   }
 
+  // --- The operator's commands ---
+
+  const OperationSpec* find_command(const Request& request) const {
+    return spec_.commands.find(name_of(static_cast<Administration>(request.command.key)));
+  }
+
+  const OperationSpec* find_promotion(const Request& request) const {
+    const bool adds_voter =
+        static_cast<Administration>(request.command.key) == Administration::add_voter;
+    return adds_voter ? spec_.commands.find(promote_command) : nullptr;
+  }
+
+  void begin_command(const Request& request, StepContext& context) {
+    begin_command(request, context.pools->command_of(request.id)->sent_to, context);
+  }
+
+  void begin_command(const Request& request, NodeId server, StepContext& context) {
+    const OperationSpec* command = find_command(request);
+    if (command == nullptr)
+      return answer_command(request, server, Outcome::failed, "client.commands lacks it", context);
+    const bool lists_members = command->needs_member_id() || find_promotion(request) != nullptr;
+    send_command(lists_members ? *spec_.commands.find(list_members_command) : *command, request,
+                 server, {}, context)
+        .lists_members = lists_members;
+  }
+
+  Connection& send_command(OperationSpec command, const Request& request, NodeId server,
+                           std::string_view member_id, StepContext& context) {
+    const NodeId subject{static_cast<std::uint32_t>(request.command.value)};
+    std::map<std::string, std::string> values;
+    if (subject) values = site_->placeholders_of(subject);
+    values["member_id"] = member_id;
+    command.send = filled_in(command.send, values);
+    command.body = filled_in(command.body, values);
+    const StreamSegment header{
+        .from = {site_->addresses().ip_of(context.self)}, .request = request, .server = server};
+    Connection& connection = connect(server, spec_.port, header, false, context);
+    connection.command = std::move(command);
+    return connection;
+  }
+
+  // A transfer without a node goes to the first other member.
+  void continue_with_members(const Connection& done, std::string_view list, StepContext& context) {
+    const Request& request = done.end.header.request;
+    const NodeId subject{static_cast<std::uint32_t>(request.command.value)}, server = done.end.peer;
+    const OperationSpec *command = find_command(request), *promotion = find_promotion(request);
+    const Regex& member = done.command->value;
+    for (const auto& groups : member.search_all(list)) {
+      const NodeId node = site_->resolve(std::string(member.named_group(groups, "node")), 0);
+      if (subject ? node != subject : node == server) continue;
+      send_command(promotion != nullptr ? *promotion : *command, request, server,
+                   member.named_group(groups, "id"), context);
+      return;
+    }
+    if (command->needs_member_id())
+      return answer_command(request, server, Outcome::failed, "its list of members lacks the node",
+                            context);
+    send_command(*command, request, server, {}, context);
+  }
+
+  void read_answer_to_command(const Connection& done, const std::optional<Reply>& reply,
+                              StepContext& context) {
+    if (done.lists_members && reply && !reply->is_error)
+      return continue_with_members(done, reply->text, context);
+    const Outcome outcome =
+        done.lists_members || !done.has_written ? Outcome::failed : judge(done, reply).outcome;
+    const std::string reason = reply              ? "it answered " + excerpt(reply->text)
+                               : done.has_written ? "the connection ended"
+                                                  : "it took no connection";
+    answer_command(done.end.header.request, done.end.peer, outcome,
+                   outcome == Outcome::ok ? "" : reason, context);
+  }
+
+  // A script of the workload may send a command too.
+  void answer_command(const Request& request, NodeId server, Outcome outcome,
+                      std::string_view reason, StepContext& context) {
+    if (!request.id.client) return context.answer_operator(request.id, outcome, reason);
+    hand_in(*inner_, server, Answer{request.id, {outcome, 0, {}}}, {}, context);
+  }
+
+  // --- Connections ---
+
   void begin(const Request& request, NodeId server, StepContext& context) {
+    if (request.command.operation == Operation::administer)
+      return begin_command(request, server, context);
     // A connection that has lain idle may have died unnoticed. A job keeps it, since a proxy may
     // pin it to a server.
     constexpr Duration max_idle{1'000'000'000};
@@ -188,25 +278,30 @@ class WireClient final : public DivertedClient {
       return write_request(each, context);
     }
     const StreamSegment header{.from = *source, .request = request, .server = server};
-    if (!spec_.sentinel) return connect(server, spec_.port, header, false, context);
+    if (!spec_.sentinel) {
+      connect(server, spec_.port, header, false, context);
+      return;
+    }
     const std::vector<NodeId> sentinels = site_->nodes_of(spec_.sentinel->group);
     connect(sentinels[next_sentinel_++ % sentinels.size()], spec_.sentinel->port, header, true,
             context);
   }
 
-  void connect(NodeId peer, Port port, StreamSegment header, bool is_to_sentinel,
-               StepContext& context) {
+  Connection& connect(NodeId peer, Port port, StreamSegment header, bool is_to_sentinel,
+                      StepContext& context) {
     constexpr std::uint32_t first_port = 32'768;
     const ConnectionId id = context.sockets->dial(context.self, peer, port);
     header.from.port = static_cast<Port>(first_port + ports_used_++ % first_port);
     header.to = {site_->addresses().ip_of(peer), header.port = port};
     connections_[id] = {{id, peer, header}, context.monotonic, is_to_sentinel};
     connections_[id].end.send(context, SegmentKind::Connect);
+    return connections_[id];
   }
 
-  std::string http_request(const WireEnd& end) const {
+  std::string http_request(const Connection& connection) const {
+    const WireEnd& end = connection.end;
     const auto& [id, command] = end.header.request;
-    std::string head = filled(operation_of(command).send, command) + " HTTP/1.1\r\n";
+    std::string head = filled(operation_of(connection).send, command) + " HTTP/1.1\r\n";
     for (const std::string& line : spec_.headers) head += filled(line, command) + "\r\n";
     if (lower(head).find("\nhost:") == std::string::npos)
       head += "host: " + to_text(end.peer) + "\r\n";
@@ -217,7 +312,7 @@ class WireClient final : public DivertedClient {
         head += ' ' + std::to_string(each);
       head += command.value == Command::fixed_size ? " fixed\r\n" : "\r\n";
     }
-    const std::string body = filled(operation_of(command).body, command);
+    const std::string body = filled(operation_of(connection).body, command);
     if (!body.empty() || !head.starts_with("GET "))
       head += "content-length: " + std::to_string(body.size()) + "\r\n";
     return head + "\r\n" + body;
@@ -229,12 +324,12 @@ class WireClient final : public DivertedClient {
     if (connection.is_to_sentinel) {
       bytes = resp_command({"SENTINEL", "get-master-addr-by-name", spec_.sentinel->master});
     } else if (spec_.protocol == WireProtocol::http) {
-      bytes = http_request(connection.end);
+      bytes = http_request(connection);
     } else {
       for (; !connection.has_written && connection.replies_to_skip < spec_.on_connect.size();
            ++connection.replies_to_skip)
         bytes += resp_command(words_of(spec_.on_connect[connection.replies_to_skip]));
-      std::vector<std::string> words = words_of(operation_of(command).send);
+      std::vector<std::string> words = words_of(operation_of(connection).send);
       for (std::string& word : words) word = filled(word, command);
       bytes += resp_command(words);
     }
@@ -266,19 +361,23 @@ class WireClient final : public DivertedClient {
     connection.is_busy = false;
     connection.used = context.monotonic;
     if (last != SegmentKind::Data || !done.is_busy || !reply->keeps_alive || done.is_to_sentinel ||
-        !done.end.unread.empty() || is_too_old(done, context.monotonic))
+        done.command || !done.end.unread.empty() || is_too_old(done, context.monotonic))
       close_if(context, [&](const Connection& each) { return each.end.id == done.end.id; });
     if (!done.is_busy) return;
+    if (done.command) return read_answer_to_command(done, reply, context);
     const Request& request = done.end.header.request;
     if (done.is_to_sentinel && reply) {
       const std::size_t space = reply->text.find(' ');
       const Port port =
           parse_address("0.0.0.0:" + reply->text.substr(space + 1)).value_or(SocketAddress{}).port;
       const NodeId master = site_->resolve(reply->text.substr(0, space), port);
-      if (master && port != 0) return connect(master, port, done.end.header, false, context);
+      if (master && port != 0) {
+        connect(master, port, done.end.header, false, context);
+        return;
+      }
     }
     const Response response =
-        done.has_written ? judge(request.command, reply) : Response{Outcome::failed, 0, {}};
+        done.has_written ? judge(done, reply) : Response{Outcome::failed, 0, {}};
     if (reply && response.outcome != Outcome::ok) {
       log_ = {{formatted("{} answered {}", to_text(done.end.peer),
                          reply->text.empty() ? "with null" : excerpt(reply->text))}};
@@ -294,8 +393,9 @@ class WireClient final : public DivertedClient {
     hand_in(*inner_, done.end.peer, answer, {}, context);
   }
 
-  Response judge(const Command& command, const std::optional<Reply>& reply) const {
-    const OperationSpec& operation = operation_of(command);
+  Response judge(const Connection& connection, const std::optional<Reply>& reply) const {
+    const Command& command = connection.end.header.request.command;
+    const OperationSpec& operation = operation_of(connection);
     const bool is_absent = reply && operation.absent.search(reply->text);
     // An error that `absent` knows, such as a 404, is a result even if `failed` matches it too.
     const bool is_refusal = reply && spec_.failed.search(reply->text);
