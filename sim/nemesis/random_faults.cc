@@ -67,11 +67,11 @@ bool destroys_quorum(const Fault& fault, const Scenario& scenario, bool has_oper
   });
 }
 
-// The liveness check needs clients. An algorithm that serves none gets time to converge instead. If
-// the duration is pinned, that time is a part of it, but leaves at least half to the faults.
-void add_quiet_period(Scenario& scenario, std::size_t first_random_fault) {
-  Duration quiet_period = std::min(inactivity_timeout_of(scenario), max_estimated_wait) *
-                          RunLengthLimits::quiet_period_in_timeouts;
+// Ends the faults, and lets the run go on for so many timeouts. This stands in for the healing of
+// the liveness check, where that cannot run. If the duration is pinned, the time is a part of it,
+// but leaves at least half to the faults.
+void add_quiet_period(Scenario& scenario, std::size_t first_random_fault, std::int64_t timeouts) {
+  Duration quiet_period = std::min(inactivity_timeout_of(scenario), max_estimated_wait) * timeouts;
   if (scenario.is_pinned("duration")) {
     quiet_period = std::min(quiet_period, scenario.duration / 2);
     scenario.duration -= quiet_period;
@@ -620,7 +620,12 @@ Scenario with_random_faults(const Scenario& original, const Profile& profile, st
   Scenario scenario = draw_run(original, profile, baseline_runs.of(original, profile), style, seed);
   if (!scenario.workload && profile.liveness > 0 &&
       scenario.groups.front().algorithm->operations.empty()) {
-    add_quiet_period(scenario, original.faults.size());
+    add_quiet_period(scenario, original.faults.size(), RunLengthLimits::quiet_period_in_timeouts);
+  }
+  const bool may_end_broken = style != RunStyle::dense && style != RunStyle::restarts;
+  if (may_end_broken && scenario.client_count() > 0 && scenario.check.excepts(Liveness::name) &&
+      !scenario.workload->is_finite() && !scenario.is_pinned("duration")) {
+    add_quiet_period(scenario, original.faults.size(), RunLengthLimits::last_requests_in_timeouts);
   }
   // With the busy clients of a dense run, the wait for a stuck system would cost a thousand runs.
   if (style != RunStyle::dense && adds_liveness(profile, scenario)) {

@@ -90,6 +90,9 @@ struct RunLengthLimits {
   // An algorithm without clients gets this long to converge after the faults. A longer wait
   // tolerates slower algorithms, but costs events in every run.
   static constexpr std::int64_t quiet_period_in_timeouts = 10;
+  // If the scenario leaves out the liveness check, its clients get this long after the faults. They
+  // might otherwise never read what the faults have left behind.
+  static constexpr std::int64_t last_requests_in_timeouts = 2;
   // Faults can cause storms of retries. The event cap ends the faults at a multiple of the
   // baseline's events, plus an allowance that keeps a tiny run from ending at once.
   static constexpr std::uint64_t event_cap_factor = 3;

@@ -185,6 +185,22 @@ TEST_CASE("even the shortest run has a liveness phase, unless it is dense") {
   CHECK(brief > 5);
 }
 
+TEST_CASE("without the liveness check, the clients still meet a system whose faults have ended") {
+  Profile profile = *find_profile("default");
+  profile.dense_share = {0, 1};
+  const Scenario base = swept(with_clients + R"(, "check": [{ "except": "liveness" }])");
+  const BaselineRuns baseline_runs;
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    const Scenario drawn = with_random_faults(base, profile, seed, baseline_runs);
+    const Time quiet_from = Time{} + drawn.duration - inactivity_timeout_of(drawn) * 2;
+    for (const Fault& fault : drawn.faults) {
+      if (!has_duration(fault.action) || fault.when || fault.at >= quiet_from) continue;
+      REQUIRE(fault.lasts);
+      CHECK(fault.at + *fault.lasts <= quiet_from);
+    }
+  }
+}
+
 TEST_CASE("a request without a timeout counts only the time that it has waited") {
   const Scenario base = swept(with_clients + R"(, "faults": [ { "at": "1s", "crash": [1, 2] } ])");
   Profile profile = *find_profile("default");
