@@ -26,19 +26,23 @@ def serve(name, read, write, errors, **others):
 
     `read(key)` returns an integer, which is 0 for a missing key, and `write(key, value)` stores
     one. `others` are further operations by name, which get the key: `delete` returns whether the
-    key existed, and a name of your own, such as `compact`, returns nothing.
+    key existed, and a name of your own, such as `compact`, returns nothing. `administer` instead
+    gets an operator's command, the number of its node, and that of the server to ask.
 
     `errors` is a tuple of the exceptions after which the outcome of a request is unknown. No
     function may repeat an update, because the server might then apply it twice."""
     operations = {"read": read, "write": write, **others}
 
     def answer(request):
-        arguments = [request.key, request.value] if request.operation == "write" else [request.key]
+        arguments = {"write": [request.key, request.value],
+                     "administer": [request.command, request.value, request.server]
+                     }.get(request.operation, [request.key])
         try:
             ballast.reply(request.id, int(operations[request.operation](*arguments) or 0))
         except (NotSent, *errors) as error:
             print(repr(error))
-            ballast.reply(request.id, outcome="failed" if isinstance(error, NotSent) else "unknown")
+            ballast.reply(request.id, outcome="failed" if isinstance(error, NotSent) else "unknown",
+                          reason=repr(error))
 
     class Client(ballast.Node):
         def on_request(self, request):
