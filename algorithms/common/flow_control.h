@@ -61,8 +61,8 @@ struct FlowControl : AdmissionControl {
   // Whether a replica that lacks committed entries may get more, while so many are on their way to
   // it. TCP paces a sender by itself. But datagrams queue at the sender's NIC, and 16 batches of
   // 1 MiB would hold up all its heartbeats for 1.3 s at 100 Mbit/s.
-  bool may_catch_up_further(std::uint64_t unacknowledged, const auto& step) const {
-    return unacknowledged < max_values(step.value_size()) || step.uses_tcp();
+  bool may_catch_up_further(NodeId replica, std::uint64_t unacknowledged, const auto& step) const {
+    return unacknowledged < max_values(step.value_size()) || step.uses_tcp(replica);
   }
 
   // Under load, at least about four commands share each message to a peer.

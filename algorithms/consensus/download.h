@@ -93,6 +93,10 @@ class Download {
     return false;
   }
 
+  // Returns the position up to which data has arrived. A leader's log grows during a download, so
+  // one that began at the start again for each newer offer would never end.
+  std::uint64_t held() const { return held_; }
+
   // Asks again for a chunk that is overdue, or gives up a source that has fallen silent while
   // `from` has a snapshot to offer. Returns whether a download is still under way.
   template <class P>

@@ -112,7 +112,7 @@ class Tcp final : public Sockets {
       : links_(std::move(links)), timeout_(timeout), by_node_(nodes + 1), egress_(nodes + 1) {}
 
   bool is_used() const { return !links_.empty(); }
-  bool joins(NodeId a, NodeId b) const { return is_used() && links_.contains(a, b); }
+  bool joins(NodeId a, NodeId b) const override { return is_used() && links_.contains(a, b); }
 
   // --- Processes ---
   ConnectionId connect(NodeId self, NodeId peer, Duration timeout) override;

@@ -151,8 +151,10 @@ class Step {
   // The size in bytes of each client value: workload.value_size.
   std::uint64_t value_size() const { return context_.pools->value_size; }
 
-  // Whether some links of the scenario carry TCP, and not only datagrams.
-  bool uses_tcp() const { return context_.sockets != nullptr; }
+  // Whether the link to this node carries TCP, and not datagrams.
+  bool uses_tcp(NodeId peer) const {
+    return context_.sockets != nullptr && context_.sockets->joins(context_.self, peer);
+  }
 
   // Sends a message to one node. A message to oneself arrives as a separate event.
   template <class M = Message>

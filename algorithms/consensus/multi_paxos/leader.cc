@@ -73,7 +73,8 @@ bool MultiPaxos::has_values(NodeId from, const Promise& promise, Step<MultiPaxos
   const auto lacking =
       static_cast<std::uint64_t>(std::ranges::count_if(promise.votes, [&](const Vote& reported) {
         const Vote* own = vote_in(reported.slot);
-        return reported.slot > executed_ && (own == nullptr || own->value != reported.value);
+        return reported.slot.value > std::max(executed_.value, download_.held()) &&
+               (own == nullptr || own->value != reported.value);
       }));
   return download_.has_data(from, promise, promise.votes.back().slot.value,
                             lacking * step.value_size(), config_, step);

@@ -319,7 +319,7 @@ class Raft : public WithMutants<Raft> {
   void send_heartbeat(NodeId to, raft::Leader::Progress& follower, Step<Raft>& step) const;
   void send_more(NodeId to, raft::Leader::Progress& follower, Step<Raft>& step) const;
   LogIndex last_released(const Step<Raft>& step) const;
-  bool has_room(const raft::Leader::Progress& follower, const Step<Raft>& step) const;
+  bool has_room(NodeId to, const raft::Leader::Progress& follower, const Step<Raft>& step) const;
   virtual bool take_conflict(raft::Leader::Progress& follower, const raft::AppendReply& reply,
                              Step<Raft>& step) const;
   void append(raft::Entry entry, Step<Raft>& step);

@@ -136,7 +136,8 @@ void Raft::propose(Entry entry, Leader& leader, Step<Raft>& step) {
       member.next_index = log_.last_index().next();
       // If messages can overtake the disk, the leader counts itself only when Written arrives.
       if (!config_.overtakes_disk()) member.match_index = log_.last_index();
-    } else if (has_room(member, step) && replicates_to(step.members()[i], leader)) {
+    } else if (has_room(step.members()[i], member, step) &&
+               replicates_to(step.members()[i], leader)) {
       send_entries(step.members()[i], member, step);
     }
   }
@@ -149,17 +150,17 @@ void Raft::propose(Entry entry, Leader& leader, Step<Raft>& step) {
 void Raft::recount_after_append(Leader& leader, Step<Raft>& step) { advance_commit(leader, step); }
 
 // Flow control: one message with entries at a time, or a window of them.
-bool Raft::has_room(const Leader::Progress& follower, const Step<Raft>& step) const {
+bool Raft::has_room(NodeId to, const Leader::Progress& follower, const Step<Raft>& step) const {
   if (!follower.pipelined) return !follower.waiting;
   const std::uint64_t unacknowledged =
       follower.next_index.previous().value - follower.match_index.value;
   return follower.in_flight.size() < config_.max_in_flight &&
          (follower.next_index > commit_index_ ||
-          config_.may_catch_up_further(unacknowledged, step));
+          config_.may_catch_up_further(to, unacknowledged, step));
 }
 
 void Raft::send_more(NodeId to, Leader::Progress& follower, Step<Raft>& step) const {
-  while (follower.next_index <= log_.last_index() && has_room(follower, step)) {
+  while (follower.next_index <= log_.last_index() && has_room(to, follower, step)) {
     send_entries(to, follower, step);
   }
 }
@@ -179,7 +180,7 @@ void Raft::send_heartbeats(Leader& leader, Step<Raft>& step) const {
 void Raft::send_heartbeat(NodeId to, Leader::Progress& follower, Step<Raft>& step) const {
   const bool repeats =
       !config_.heartbeats_are_empty() &&
-      (has_room(follower, step) || (!follower.pipelined && step.value_size() == 0));
+      (has_room(to, follower, step) || (!follower.pipelined && step.value_size() == 0));
   send_entries(to, follower, step, repeats ? Carry::entries : Carry::none);
 }
 

@@ -218,11 +218,12 @@ Transfer ViewstampedReplication::transfer_of(viewstamped_replication::Log log,
 // Returns the bytes that this replica must download before it can use the state; see download.h.
 std::uint64_t ViewstampedReplication::bytes_lacking(const Transfer& state,
                                                     const Step_& step) const {
-  const bool needs_checkpoint = state.checkpoint && state.log.base > commit_;
+  const OpNumber held = std::max(commit_, OpNumber{download_.held()});
+  const bool needs_checkpoint = state.checkpoint && state.log.base > held;
   std::uint64_t bytes =
       needs_checkpoint ? config_.data_of(*state.checkpoint, step.value_size()) : 0;
   if (!state.omits_values) return bytes;
-  for (OpNumber op = std::max(commit_, state.log.base).next(); op <= state.log.last();
+  for (OpNumber op = std::max(held, state.log.base).next(); op <= state.log.last();
        op = op.next()) {
     const Request& request = state.log[op];
     if (request.command.carries_value() && (op > log_.last() || log_[op] != request))

@@ -188,7 +188,7 @@ void Replica::ship(Follower& follower, Step<Replica>& step) {
     if (config_.scheme == Scheme::in_sync_replicas && follower.sent > follower.stored) return;
     const LogIndex after = follower.sent;
     if (!follower.awaited && after < commit_ &&
-        !config_.may_catch_up_further(after.value - follower.stored.value, step))
+        !config_.may_catch_up_further(follower.node, after.value - follower.stored.value, step))
       return;
     follower.sent =
         std::min(last(), LogIndex{after.value + config_.commands_per_batch(step.value_size())});

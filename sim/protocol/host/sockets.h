@@ -33,7 +33,8 @@ struct SocketEvent {
 
 class Sockets {
  public:
-  // Step has the documentation of these four.
+  // Step has the documentation of these five.
+  virtual bool joins(NodeId self, NodeId peer) const = 0;
   virtual ConnectionId connect(NodeId self, NodeId peer, Duration timeout) = 0;
   virtual void close(NodeId self, ConnectionId connection) = 0;
   virtual void reconnect(NodeId self, NodeId peer) = 0;
