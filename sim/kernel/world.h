@@ -132,7 +132,8 @@ class World {
   // Fires a timer early, now; of those with keys, the one that is due first. Returns false if none
   // is armed or the node is down.
   bool fire_now(NodeId node, std::uint32_t timer);
-  // Delivers a command to the node now, as if a client had sent it. The response is discarded.
+  // Delivers a command to the node now, as if a client had sent it; for a real server, to the
+  // client that passes it on. The response becomes the fact CommandAnswered.
   void administer(NodeId node, const Command& command, NodeId through_client = {});
   // Delivers a message to the node's present incarnation now, as if it had sent that to itself.
   // REQUIRES that the node is up, and has made the pool for this type in Process::attach().

@@ -68,7 +68,7 @@ void OperatorCommands::add_membership(const Reconfigured& membership, const Stat
 }
 
 // Returns null if nobody has answered, or if only followers have, while another node was silent.
-auto OperatorCommands::most_telling_answer(const Fault& fault) const -> const StatedAnswer* {
+auto OperatorCommands::decisive_answer(const Fault& fault) const -> const StatedAnswer* {
   const Administer& order = fault.action.get<Administer>();
   const std::vector<NodeId> receivers = nodes_of(order.nodes);
   const StatedAnswer* best = nullptr;
@@ -94,22 +94,36 @@ std::optional<Time> OperatorCommands::time_of_change(const Fault& fault, std::si
   };
   const std::vector<CommittedMembership>& known = groups_[group].memberships;
   // The log of a real server shows only the voters.
-  const bool hides_learners = run_.scenario.groups[group].traits().black_box.has_value();
-  if (known.empty() || (hides_learners && order.command == Administration::add_learner))
+  const bool is_black_box = run_.scenario.groups[group].traits().black_box.has_value();
+  if (known.empty() || (is_black_box && order.command == Administration::add_learner))
     return accepted_at;
   const auto later = std::ranges::lower_bound(known, fault.at, {}, &CommittedMembership::at);
   if (later == known.begin() ? fulfils({}) : fulfils(later[-1])) return accepted_at;
   const auto first = std::find_if(later, known.end(), fulfils);
-  return first == known.end() ? std::nullopt : std::optional(first->at);
+  if (first == known.end()) return std::nullopt;
+  // Without an answer, a later command may be the cause. A real server may also change its members
+  // by itself, as Consul does with a dead one.
+  if (!accepted_at && (is_black_box || was_repeated_by(fault, first->at))) return std::nullopt;
+  return first->at;
+}
+
+bool OperatorCommands::was_repeated_by(const Fault& fault, Time end) const {
+  const Administer& order = fault.action.get<Administer>();
+  return std::ranges::any_of(run_.injector.history(), [&](const FaultRecord& each) {
+    if (!each.fired || !each.fault.action.is<Administer>()) return false;
+    const Administer& other = each.fault.action.get<Administer>();
+    return fault.at < each.fault.at && each.fault.at <= end && other.command == order.command &&
+           other.value() == order.value();
+  });
 }
 
 // A leader gives a transfer up after an election timeout (Ongaro 2014, 3.10). So a target that wins
 // any later has won by chance.
 std::optional<Time> OperatorCommands::time_of_transfer(const Fault& fault, std::size_t group,
-                                                       std::optional<Time> accepted_at) const {
+                                                       Time accepted_at) const {
   const NodeId target{static_cast<std::uint32_t>(fault.action.get<Administer>().value())};
-  const Time deadline = saturating_add(accepted_at.value_or(fault.at),
-                                       run_.scenario.groups[group].traits().inactivity_timeout);
+  const Time deadline =
+      saturating_add(accepted_at, run_.scenario.groups[group].traits().inactivity_timeout);
   NodeId old_leader;
   for (const Tenure& each : run_.observer.leaders().tenures()) {
     if (each.group != group || each.is_renewal) continue;
@@ -120,7 +134,7 @@ std::optional<Time> OperatorCommands::time_of_transfer(const Fault& fault, std::
       return is_wanted && each.from <= deadline ? std::optional(each.from) : std::nullopt;
     }
   }
-  return target && target == old_leader ? accepted_at : std::nullopt;
+  return target && target == old_leader ? std::optional(accepted_at) : std::nullopt;
 }
 
 std::optional<Time> OperatorCommands::time_of_effect(const Fault& fault,
@@ -132,14 +146,14 @@ std::optional<Time> OperatorCommands::time_of_effect(const Fault& fault,
   if (answer != nullptr && answer->outcome == Outcome::ok) accepted_at = answer->at;
   if (group == run_.scenario.groups.size()) return accepted_at;
   if (changes_members(order.command)) return time_of_change(fault, group, accepted_at);
-  if (order.command == Administration::transfer_leadership &&
+  if (order.command == Administration::transfer_leadership && accepted_at &&
       run_.observer.leaders().states_leader(group))
-    return time_of_transfer(fault, group, accepted_at);
+    return time_of_transfer(fault, group, *accepted_at);
   return accepted_at;
 }
 
 CommandResult OperatorCommands::result_of(const Fault& fault) const {
-  const StatedAnswer* answer = most_telling_answer(fault);
+  const StatedAnswer* answer = decisive_answer(fault);
   const Outcome outcome = answer != nullptr ? answer->outcome : Outcome::unknown;
   const std::string answerer(answer != nullptr ? run_.world.name(answer->by) : "");
   const std::string reason = answer == nullptr || answer->reason == Blob()
@@ -152,7 +166,7 @@ CommandResult OperatorCommands::result_of(const Fault& fault) const {
   if (outcome == Outcome::ok)
     return {CommandOutcome::no_effect, answerer + " accepted it, but the group shows no effect"};
   if (answer == nullptr)
-    return {CommandOutcome::unknown, "it got no answer, and the group shows no effect"};
+    return {CommandOutcome::unknown, "it got no answer, and nothing shows that it was carried out"};
   return {CommandOutcome::unknown, formatted("{} left its outcome open: {}", answerer, reason)};
 }
 

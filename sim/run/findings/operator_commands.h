@@ -46,13 +46,14 @@ class OperatorCommands final : public EventListener {
   };
 
   void add_membership(const Reconfigured& membership, const StatedFact& heard);
-  const StatedAnswer* most_telling_answer(const Fault& fault) const;
+  const StatedAnswer* decisive_answer(const Fault& fault) const;
   CommandResult result_of(const Fault& fault) const;
   std::optional<Time> time_of_effect(const Fault& fault, const StatedAnswer* answer) const;
   std::optional<Time> time_of_change(const Fault& fault, std::size_t group,
                                      std::optional<Time> accepted_at) const;
   std::optional<Time> time_of_transfer(const Fault& fault, std::size_t group,
-                                       std::optional<Time> accepted_at) const;
+                                       Time accepted_at) const;
+  bool was_repeated_by(const Fault& fault, Time end) const;
   bool is_required(const FaultRecord& firing) const;
   Note note_on(const Fault& fault, const CommandResult& result) const;
   std::vector<Note> findings() const;

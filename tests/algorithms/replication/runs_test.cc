@@ -189,7 +189,7 @@ TEST_CASE("an operator moves the primary within the in-sync set, and loses nothi
   CHECK(metric(moved, "lost_writes") == 0);
   CHECK(metric(held("in_sync_replicas", {"faults=[" + move + "]"}), "write_outage") < 150);
   const std::string n3_is_out = R"(faults=[{"at": "1s", "crash": 3}, )" + move + "]";
-  CHECK(held("in_sync_replicas", {n3_is_out}).activity.elections() == 1);
+  CHECK(held("in_sync_replicas", {n3_is_out, "faults.1.optional=true"}).activity.elections() == 1);
 }
 
 namespace {

@@ -26,7 +26,7 @@ class Mirror(Node):
         persist("R", 0, facts=[{"elected": {"term": 1}}], replaces=True, values=1)
         set_timer("t", 0, "1s")
         cancel_timer("t")
-        reply(RequestId(1, 2, 3), outcome="redirect", leader=2, ahead=True)
+        reply(RequestId(1, 2, 3), outcome="redirect", leader=2, reason="no", ahead=True)
         send_request(2, [1, 2, 3], "cas", key=1, value=2, expected=3, work=4)
         observe("elected", term=1, ahead=True)
         fail("no")
