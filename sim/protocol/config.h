@@ -53,6 +53,10 @@ struct Traits {
   // Whether a node may stand for election although its membership (the fact Reconfigured) does not
   // list it as a voter.
   bool non_voters_stand = false;
+  // Whether the group must do without a node once that knows of its own removal. In etcd the
+  // process then ends. So if a leader of two voters removes itself, and the other never hears that
+  // this is committed, the group is stuck although nothing is wrong with the code.
+  bool removed_nodes_leave = false;
   // The sets of nodes that can always serve. The check `liveness` heals one of them, or fewer nodes
   // if a FaultTolerance (checking/duty.h) promises more.
   QuorumSystem quorums = {};

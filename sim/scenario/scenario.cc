@@ -118,6 +118,7 @@ std::vector<Group> Scenario::node_groups() const {
     all.back().members = group.members;
     all.back().quorums = traits.quorums;
     all.back().non_voters_stand = traits.non_voters_stand;
+    all.back().removed_nodes_leave = traits.removed_nodes_leave;
     all.back().black_box = traits.black_box;
     if (traits.black_box && is_asked(*this, group))
       all.back().operators_client = {server_count() + 1};

@@ -35,6 +35,7 @@ Traits Config::traits() const {
   return {.inactivity_timeout = election_timeout.max,
           .election_timeout = election_timeout,
           .tolerates_disruptive_servers = pre_vote && check_quorum && !heartbeats_are_independent(),
+          .removed_nodes_leave = has_rules_of_etcd(),
           .quorums = quorums,
           .removes_duplicates = deduplicate,
           .replicates_log = true,

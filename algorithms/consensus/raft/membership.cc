@@ -89,6 +89,7 @@ void Raft::change_configuration(const Request& request, Leader& leader, Step<Raf
   if (const auto why = why_no_change_of_members(request.command, step.members(), config_.quorums);
       !why.empty())
     return step.refuse(request.id, why);
+  abort_catch_up_if_removed(request.command, leader, step);
   const Configuration next = configuration_after(request.command, step.members());
   if (const auto why = why_refused(request.command, next, leader, step); !why.empty()) {
     step.refuse(request.id, why);
@@ -207,8 +208,8 @@ Configuration Raft::configuration_after(const Command& command,
 
 // --- 4.2.1: catching up new servers ------------------------------------------------------------
 
-// A new voter that is far behind would leave the group unable to commit. One that lacks no more
-// than a message of entries needs no rounds.
+// A new voter that is far behind would leave the group unable to commit. A learner that lacks no
+// more than a message of entries needs no rounds.
 bool Raft::must_catch_up(const Request& request, const Leader& leader,
                          const Step<Raft>& step) const {
   const NodeId node{static_cast<std::uint32_t>(request.command.value)};
@@ -217,6 +218,7 @@ bool Raft::must_catch_up(const Request& request, const Leader& leader,
     return false;
   const std::optional<Leader::CatchUp>& catch_up = leader.catch_up;
   if (catch_up && catch_up->is_complete && catch_up->node == node) return false;
+  if (!configuration().is_member(node)) return true;
   const LogIndex match = leader.progress[position_of(node, step.members())].match_index;
   return match.value + config_.commands_per_batch(step.value_size()) < log_.last_index().value;
 }
@@ -260,6 +262,15 @@ void Raft::continue_catch_up(Step<Raft>& step) {
     catch_up.round_end = log_.last_index();
     catch_up.round_began_at = now;
   }
+}
+
+// The node would otherwise become a voter after its removal.
+void Raft::abort_catch_up_if_removed(const Command& command, Leader& leader, Step<Raft>& step) {
+  if (!leader.catch_up || command.value != leader.catch_up->node.value ||
+      static_cast<Administration>(command.key) != Administration::remove)
+    return;
+  step.refuse(leader.catch_up->request.id, "the new voter was removed while it caught up");
+  leader.catch_up.reset();
 }
 
 // --- The end of a change -----------------------------------------------------------------------

@@ -395,6 +395,7 @@ class Raft : public WithMutants<Raft> {
                      const Step<Raft>& step) const;
   void begin_catch_up(const Request& request, raft::Leader& leader, Step<Raft>& step);
   void continue_catch_up(Step<Raft>& step);
+  void abort_catch_up_if_removed(const Command& command, raft::Leader& leader, Step<Raft>& step);
   void apply_configuration(LogIndex index, Step<Raft>& step);
   void finish_change(Step<Raft>& step);
 

@@ -48,6 +48,7 @@ struct Group {
   std::string_view detector = {};             // the failure detector that runs beside it, if any
   bool has_finite_workload = false;           // clients that may stop asking before the run ends
   bool non_voters_stand = false;              // see Traits
+  bool removed_nodes_leave = false;           // see Traits
   std::vector<const std::any*> configs = {};  // by node, as `nodes`; refers to the scenario
   // By node: its place in network.zones, from 1, or 0 for none. Empty if the network has no zones.
   std::vector<std::uint32_t> zones = {};

@@ -86,13 +86,18 @@ TEST_CASE("raft 4.1: the new configuration takes effect as soon as it is added t
   CHECK(node.state().commit_index == LogIndex{4});
 }
 
-TEST_CASE("raft 4.2.1: a server that is far behind does not become a voter") {
-  Config config = voting(3);
-  config.max_batch = 1;
-  RaftBench node = leader_of_five(config);
-  node.ask(write(1, 5));
-  CHECK(node.ask(change(1, Administration::add_voter, 4)).replies[0].response.outcome ==
-        Outcome::failed);
+TEST_CASE("raft 4.2.1: a server becomes a voter only once it has the log") {
+  RaftBench node = leader_of_five(voting(3));
+  CHECK(node.ask(change(1, Administration::add_voter, 4)).records<Append>() == 0);
+  SUBCASE("it catches up") {
+    CHECK(node.receive(n4, matched(1, 0, 1)).record<Append>().entry ==
+          configures(1, 1, {15, 0, 0}));
+  }
+  SUBCASE("it is removed meanwhile") {
+    CHECK(node.ask(change(2, Administration::remove, 4)).replies[0].response.outcome ==
+          Outcome::failed);
+    CHECK(node.receive(n4, matched(1, 0, 1)).records<Append>() == 0);
+  }
 }
 
 TEST_CASE("raft 4.1: a change may not begin until the one before has been committed") {

@@ -271,10 +271,7 @@ TEST_CASE(
   for (const std::int64_t value : {10, 20, 30}) group.ask_to_write(n1, value);
   group.settle();
   group.administer(n1, Administration::add_voter, 4);
-  CHECK(group.answer().outcome == Outcome::failed);
-  group.administer(n1, Administration::add_learner, 4);
-  group.settle();
-  group.administer(n1, Administration::add_voter, 4);
+  CHECK(group.last().records<Append>() == 0);
   group.settle();
   CHECK(group.answer().outcome == Outcome::ok);
   CHECK(group.equal_logs());

@@ -104,6 +104,8 @@ TEST_CASE("raft 7: the snapshot also includes the latest configuration in the lo
         config.voters = 3;
         RaftGroup group(4, config);
         group.lead(n1);
+        group.administer(n1, Administration::add_learner, 4);
+        group.settle();
         group.isolate(n4);
         group.administer(n1, Administration::add_voter, 4);
         group.settle();

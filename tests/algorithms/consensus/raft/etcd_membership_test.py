@@ -1,0 +1,44 @@
+"""Holds `like: etcd` to the real etcd in which commands succeed, and whether the cluster survives.
+
+The fast test reads etcd's answers from etcd_membership_recorded.json. The night's test runs etcd
+itself, and takes BALLAST_RANDOM and BALLAST_RECORD_CASES as etcd_oracle_test.py does.
+"""
+import os
+import pathlib
+
+import pytest
+
+from differential import Record, chosen_cases, for_each, misses, row
+from etcd_membership_cases import KNOWN_MISSES, PUBLISHED, random_case
+from simulator import ROOT
+
+pytestmark = [pytest.mark.area]
+
+RECORD = Record(pathlib.Path(__file__).with_name("etcd_membership_recorded.json"))
+TO_RECORD = os.environ.get("BALLAST_RECORD_CASES")
+
+
+def known_misses(case):
+    return KNOWN_MISSES.get(case.name.partition(":")[0], set())
+
+
+@for_each(PUBLISHED)
+def test_the_model_agrees_with_the_record_and_with_the_published_table(case):
+    real, model = RECORD.read()[case.name], case.measure(is_real=False)
+    line = row(case, real, model)
+    print(f"\n{line}", end="")
+    assert real["inputs"] == case.inputs(), "the case has changed; record it anew"
+    assert misses(case, real, model) == known_misses(case)
+    assert line in (ROOT / "results/products.md").read_text().splitlines()
+
+
+@pytest.mark.nightly
+@pytest.mark.needs("programs", "host")
+@pytest.mark.needs_tool("etcd", "--servers")
+@for_each([case for case in PUBLISHED if TO_RECORD in case.name] if TO_RECORD
+          else chosen_cases(PUBLISHED[:5], random_case))
+def test_the_model_agrees_with_etcd(case):
+    real, model = case.measure(is_real=True), case.measure(is_real=False)
+    if TO_RECORD:
+        RECORD.update({case.name: real | {"inputs": case.inputs()}}, PUBLISHED)
+    assert misses(case, real, model) <= known_misses(case), row(case, real, model)
