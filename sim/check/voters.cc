@@ -29,10 +29,9 @@ bool Voters::set_for_all(std::uint64_t voters) {
   are_stated_ = true;
   have_changed_ |= before != 0;
   const bool do_all_vote = static_cast<std::size_t>(std::popcount(voters)) == group_.nodes.size();
-  for (const NodeId node : group_.nodes) {
-    known_[node] = {};
-    if (!do_all_vote) known_[node].sets = {{0, voters, 0}};
-  }
+  present_.clear();
+  if (!do_all_vote) present_ = {{0, voters, 0}};
+  for (const NodeId node : group_.nodes) known_[node] = {present_};
   return true;
 }
 
@@ -58,15 +57,22 @@ bool Voters::hear(const StatedFact& heard) {
     const auto* logged = heard.fact->get_if<Reconfigured>();
     return logged != nullptr && logged->voters != 0 && set_for_all(logged->voters);
   }
+  if (!take(heard)) return false;
+  if (!leader_ || leader_ == heard.node) present_ = known_[heard.node].sets;
+  return true;
+}
+
+bool Voters::note_election(NodeId leader) {
+  if (group_.black_box) return false;
+  leader_ = leader;
+  return std::exchange(present_, known_[leader].sets) != known_[leader].sets;
+}
+
+bool Voters::take(const StatedFact& heard) {
   Known& known = known_[heard.node];
   are_stated_ = are_stated_ || heard.fact->is<Reconfigured>() || heard.fact->is<VotersChanged>();
-  if (const auto* reconfigured = heard.fact->get_if<Reconfigured>()) {
-    std::vector<VoterSet> sets;
-    if (reconfigured->voters != 0) sets = {{0, reconfigured->voters, reconfigured->outgoing}};
-    std::swap(sets, known.sets);
-    known.index = reconfigured->index;
-    return sets != known.sets;
-  }
+  if (const auto* reconfigured = heard.fact->get_if<Reconfigured>())
+    return take(*reconfigured, heard.node);
   if (heard.fact->is<SnapshotInstalled>()) return forget(heard.node);
   if (const auto* changed = heard.fact->get_if<VotersChanged>()) return take(*changed, known);
   if (const auto* executed = heard.fact->get_if<Executed>()) {
@@ -78,9 +84,25 @@ bool Voters::hear(const StatedFact& heard) {
 
 bool Voters::forget(NodeId node) {
   if (group_.black_box) return false;
+  if (leader_ == node) leader_ = NodeId{};
   const bool knew = !counts_all(node);
   known_[node] = {};
   return knew;
+}
+
+bool Voters::take(const Reconfigured& reconfigured, NodeId node) {
+  std::vector<VoterSet>& known = known_[node].sets;
+  if (group_.removed_nodes_leave) {
+    const bool was_voter = known.empty() || Memberships::has(known.back().voters, node);
+    if (Memberships::Stated{reconfigured}.is_member(node)) {
+      std::erase(removed_, node);
+    } else if (was_voter && reconfigured.index) {
+      removed_.push_back(node);
+    }
+  }
+  std::vector<VoterSet> sets;
+  if (reconfigured.voters != 0) sets = {{0, reconfigured.voters, reconfigured.outgoing}};
+  return std::exchange(known, sets) != sets;
 }
 
 bool Voters::take(const VotersChanged& changed, Known& known) {
@@ -124,19 +146,11 @@ bool Voters::is_quorum(Phase phase, const std::vector<NodeId>& some, NodeId node
   });
 }
 
-std::vector<NodeId> Voters::known_to(const std::vector<NodeId>& nodes) const {
-  const auto position = [](const Known& known) {
-    return std::max(known.index.value, known.sets.empty() ? 0 : known.sets.back().from);
-  };
-  const Known* newest = nullptr;
-  for (const NodeId node : nodes) {
-    const Known* known = known_.find(node);
-    if (newest == nullptr || position(*known) > position(*newest)) newest = known;
-  }
+std::vector<NodeId> Voters::present() const {
   std::vector<NodeId> voters = group_.nodes;
-  if (newest == nullptr || newest->sets.empty()) return voters;
+  if (present_.empty()) return voters;
   std::erase_if(voters, [&](NodeId node) {
-    return std::ranges::none_of(newest->sets, [&](const VoterSet& each) {
+    return std::ranges::none_of(present_, [&](const VoterSet& each) {
       return each.voters == 0 || Memberships::has(each.voters | each.outgoing, node);
     });
   });
@@ -145,7 +159,8 @@ std::vector<NodeId> Voters::known_to(const std::vector<NodeId>& nodes) const {
 
 bool Voters::can_go_on(std::vector<NodeId> nodes) const {
   std::erase_if(nodes, [&](NodeId node) {
-    return !std::binary_search(group_.nodes.begin(), group_.nodes.end(), node);
+    return !std::binary_search(group_.nodes.begin(), group_.nodes.end(), node) ||
+           std::ranges::count(removed_, node) > 0;
   });
   std::vector<NodeId> left;
   while (!nodes.empty()) {

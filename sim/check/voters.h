@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "sim/protocol/checking/checker.h"
@@ -33,6 +34,8 @@ class Voters {
   bool hear(const StatedFact& heard);
   // Follows the answer to a command for this group. Returns whether it has changed the voters.
   bool hear(const CommandAnswered& answer);
+  // Makes this node the one whose word counts for present(). Returns whether that has changed.
+  bool note_election(NodeId leader);
   // Whether any node has ever stated the voters, or the scenario names those of a black box.
   bool are_stated() const { return are_stated_; }
   // Whether a black box has had other voters than at first.
@@ -48,9 +51,9 @@ class Voters {
     return known_.find(node) == nullptr || known_.find(node)->sets.empty();
   }
 
-  // Returns the voters by the newest membership that any of these nodes knows, in ascending order.
-  // During a change, both the old and the new ones count.
-  std::vector<NodeId> known_to(const std::vector<NodeId>& nodes) const;
+  // Returns the voters as the latest leader has known them, or before any election as they were
+  // last stated, in ascending order. During a change, both the old and the new ones count.
+  std::vector<NodeId> present() const;
 
   // Whether some of these nodes can elect and decide without the others, each by the membership
   // that it knows. A removed node that has not heard of its removal may rely on members that are
@@ -70,10 +73,11 @@ class Voters {
   struct Known {
     std::vector<VoterSet> sets;  // by `from`; none for all members
     std::uint64_t executed = 0;  // up to this slot, since it booted
-    LogIndex index;              // of the last Reconfigured
   };
 
   bool set_for_all(std::uint64_t voters);
+  bool take(const StatedFact& heard);
+  bool take(const Reconfigured& reconfigured, NodeId node);
   static bool take(const VotersChanged& changed, Known& known);
   static bool pass(std::uint64_t executed, Known& known);
 
@@ -82,6 +86,9 @@ class Voters {
   bool have_changed_ = false;
   std::uint64_t voters_of_black_box_ = 0;
   PerNode<Known> known_;
+  std::vector<NodeId> removed_;  // They have stated their own removal; see Group.
+  std::vector<VoterSet> present_;
+  std::optional<NodeId> leader_;  // This is 0 once the latest leader has crashed.
 };
 
 }  // namespace ballast

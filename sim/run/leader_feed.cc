@@ -18,7 +18,7 @@ LeaderFeed::LeaderFeed(const Scenario& scenario, const std::vector<std::size_t>&
 
 void LeaderFeed::elected(NodeId node, const World& world) {
   const std::size_t group = group_of_[node.value];
-  std::vector<NodeId> followers = voters_[group].known_to({node});
+  std::vector<NodeId> followers = voters_[group].present();
   std::erase_if(followers, [&](NodeId each) { return each == node || !world.is_up(each); });
   timeline_.await_followers(node, std::move(followers));
   stop_watching(group);

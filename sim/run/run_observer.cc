@@ -172,6 +172,8 @@ OccurrenceMask RunObserver::wants() const {
       record(
           history_.hear(heard, world.last_sender() == seen.node ? NodeId{} : world.last_sender()));
   } else if (seen.fact->is<Elected>()) {
+    if (group != client_group_ && voters_[group].note_election(seen.node))
+      see_new_voters(group, seen.at);
     leader_feed_.elected(seen.node, world);
   } else if (const auto* decided = seen.fact->get_if<Decided>()) {
     highest_slot_by_group_[group] = std::max(highest_slot_by_group_[group], decided->slot.value);

@@ -57,7 +57,7 @@ std::optional<Note> why_too_few_are_up(const Voters& voters, const World& world)
   std::vector<NodeId> up;
   std::ranges::copy_if(voters.members(), std::back_inserter(up), is_up);
   if (voters.can_go_on(up)) return {};
-  const std::vector<NodeId> known = voters.known_to(up.empty() ? voters.members() : up);
+  const std::vector<NodeId> known = voters.present();
   const auto running = static_cast<std::uint64_t>(std::ranges::count_if(known, is_up));
   return Note("too_few_up_to_elect",
               formatted("no leader: only {} of {} {} were up in the end", running, known.size(),

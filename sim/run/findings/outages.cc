@@ -65,8 +65,13 @@ std::optional<Note> why_group_cannot_serve(const Group& group, const Voters* vot
       voters->fewest() >= std::max(group.nodes.size(), min_fault_tolerant_size))
     return {};
   if (!voters->can_go_on(up)) {
-    const std::vector<NodeId> counted_nodes = voters->known_to(up);
+    const std::vector<NodeId> counted_nodes = voters->present();
     const std::size_t running = faults.working_nodes(counted_nodes).size();
+    if (voters->are_stated() && running >= majority(counted_nodes.size())) {
+      return Note("change_unfinished",
+                  formatted("no quorum, because a change of the voters of {} is unfinished", name))
+          .with("group", group.name);
+    }
     return Note("too_few_running",
                 formatted(
                     "no quorum, with {} of the {} {} of {} running", running, counted_nodes.size(),
