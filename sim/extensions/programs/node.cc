@@ -363,7 +363,7 @@ class ProgramNode final : public Process {
     if (has_ended_) step.exit();
     // Without `restart`, the end was a known failure, or allowed. Its peers then get time to notice
     // it.
-    if (has_ended_ && !is_stopping_) step.restart(time_until_restart(context));
+    if (has_ended_ && !is_stopping_) step.restart(time_until_restart());
     if (failed_ || has_ended_) return;
     event.end_object();
     try {
@@ -474,22 +474,24 @@ class ProgramNode final : public Process {
     if (!server()->join.empty()) version_ = join_version;
   }
 
-  // Whether the node may be no member of its cluster: it has not yet been ready since it began as a
-  // spare, or since the operator has asked for its removal. Servers end in that state, as etcd
-  // does.
-  bool may_be_outside(const StepContext& context) const {
-    return is_spare_ || removals_of(context) > removals_before_joining_;
+  // Whether the node runs `join`, or is a spare, and has not yet been ready.
+  bool is_joining() const {
+    return is_spare_ || (version_ == join_version && removals_before_joining_ < removals_at_boot_);
   }
 
   void note_joining() {
-    if ((!is_spare_ && version_ != join_version) || !is_ready()) return;
+    if (!is_joining() || !is_ready()) return;
     is_spare_ = false;
     removals_before_joining_ = removals_at_boot_;
   }
 
-  // Returns whether the node may be outside its cluster, and if so notes its end.
+  // A server that is no member may end. While it is joining, any error may say so. After the
+  // operator has asked for its removal only exit code 0 does, as with etcd, because the removal may
+  // also have led to a bug. Returns whether the end is of that kind, and if so notes it.
   bool accept_end_of_outsider(const Value& answer, const StepContext& context) {
-    if (answer.find("segfault") != nullptr || !may_be_outside(context)) return false;
+    const bool has_left =
+        answer.find("succeeded") != nullptr && removals_of(context) > removals_before_joining_;
+    if (!has_left && (!is_joining() || answer.find("segfault") != nullptr)) return false;
     if (!server()->join.empty()) version_ = join_version;
     if (!std::exchange(has_ended_outside_, true)) {
       report_.warnings.insert(
@@ -501,9 +503,9 @@ class ProgramNode final : public Process {
   }
 
   // Without `join`, a removed server would only end again.
-  Duration time_until_restart(const StepContext& context) const {
+  Duration time_until_restart() const {
     constexpr Duration for_good = 86'400_s;
-    const bool stays_out = server()->join.empty() && !is_spare_ && may_be_outside(context);
+    const bool stays_out = server()->join.empty() && !is_spare_ && has_ended_outside_;
     return server()->restart.value_or(stays_out ? for_good : server()->max_timeout);
   }
 
@@ -610,7 +612,7 @@ class ProgramNode final : public Process {
   std::uint64_t damage_count_ = 0;          // This includes the pending damage.
   std::optional<Time> failed_sync_;         // This is the latest one of this incarnation.
   bool has_given_up_ = false;
-  // These serve may_be_outside().
+  // These serve accept_end_of_outsider().
   bool has_booted_ = false;
   bool is_spare_ = false;
   bool has_ended_outside_ = false;

@@ -135,6 +135,12 @@ std::vector<std::string> problems_of(Scenario& scenario, const NodeGroup& group)
       problems.emplace_back(
           " gets only the bytes that its client sends; remove workload.value_size, and see "
           "client.max_value_size");
+    if (is_asked && scenario.workload->script &&
+        std::ranges::any_of(*scenario.workload->script, [](const ScriptedOperation& each) {
+          return each.command().operation == Operation::administer;
+        }))
+      problems.emplace_back(
+          R"( takes commands only from the fault "administer", and not from workload.script)");
     if (spec->voters && Site(scenario.peers_of(group)).nodes_of(group.name).back().value > 63)
       problems.emplace_back(".voters can follow only the nodes up to n63");
     if (spec->handles_corruption && group.count < 3)

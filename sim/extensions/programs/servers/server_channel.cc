@@ -167,6 +167,7 @@ class ServerChannel final : public Channel {
                                                    visible(seen_.new_version))));
     }
     w.member("ended", ending);
+    if (error.exit_status == 0) w.member("succeeded", true);
     if (error.has_segfaulted()) w.member("segfault", true);
     w.member("last_words", words.empty() ? error.quote : words);
     return output;
@@ -330,8 +331,8 @@ class ServerChannel final : public Channel {
     RecentOutput recent_output;
   } seen_;
   std::vector<std::uint32_t> reached_goals_;  // These index ServerSpec::coverage, for one answer.
-  std::vector<std::string>
-      voters_;  // These are names or addresses, from the last list of an answer.
+  // These are names or addresses, from the last list of an answer.
+  std::vector<std::string> voters_;
   // This holds the first line of one answer that each pattern of `never_logs` has matched.
   std::map<std::string, std::string> forbidden_;
   // For each fact of the last answer, this says where its line ends in the output of that step.

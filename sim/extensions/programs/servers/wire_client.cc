@@ -185,13 +185,10 @@ class WireClient final : public DivertedClient {
   }
 
   void begin_command(const Request& request, StepContext& context) {
-    begin_command(request, context.pools->command_of(request.id)->sent_to, context);
-  }
-
-  void begin_command(const Request& request, NodeId server, StepContext& context) {
+    const NodeId server = context.pools->command_of(request.id)->sent_to;
     const OperationSpec* command = find_command(request);
     if (command == nullptr)
-      return answer_command(request, server, Outcome::failed, "client.commands lacks it", context);
+      return context.answer_operator(request.id, Outcome::failed, "client.commands lacks it");
     const bool lists_members = command->needs_member_id() || find_promotion(request) != nullptr;
     send_command(lists_members ? *spec_.commands.find(list_members_command) : *command, request,
                  server, {}, context)
@@ -227,8 +224,8 @@ class WireClient final : public DivertedClient {
       return;
     }
     if (command->needs_member_id())
-      return answer_command(request, server, Outcome::failed, "its list of members lacks the node",
-                            context);
+      return context.answer_operator(request.id, Outcome::failed,
+                                     "its list of members lacks the node");
     send_command(*command, request, server, {}, context);
   }
 
@@ -241,22 +238,13 @@ class WireClient final : public DivertedClient {
     const std::string reason = reply              ? "it answered " + excerpt(reply->text)
                                : done.has_written ? "the connection ended"
                                                   : "it took no connection";
-    answer_command(done.end.header.request, done.end.peer, outcome,
-                   outcome == Outcome::ok ? "" : reason, context);
-  }
-
-  // A script of the workload may send a command too.
-  void answer_command(const Request& request, NodeId server, Outcome outcome,
-                      std::string_view reason, StepContext& context) {
-    if (!request.id.client) return context.answer_operator(request.id, outcome, reason);
-    hand_in(*inner_, server, Answer{request.id, {outcome, 0, {}}}, {}, context);
+    context.answer_operator(done.end.header.request.id, outcome,
+                            outcome == Outcome::ok ? "" : reason);
   }
 
   // --- Connections ---
 
   void begin(const Request& request, NodeId server, StepContext& context) {
-    if (request.command.operation == Operation::administer)
-      return begin_command(request, server, context);
     // A connection that has lain idle may have died unnoticed. A job keeps it, since a proxy may
     // pin it to a server.
     constexpr Duration max_idle{1'000'000'000};

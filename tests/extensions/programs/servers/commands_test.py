@@ -82,14 +82,20 @@ ballast_client.serve("c", lambda key: 0, lambda key, value: 0, (), administer=ad
         for commands, value in [({"delete": {"send": "POST /"}}, "delete"),
                                 ({"remove": COMMANDS["remove"]}, "list_members"),
                                 ({"list_members": {"send": "GET /", "value": "(x)"}}, "node")]:
-            self.play_error(cluster(client=CLIENT | {"commands": commands}), "invalid_config", value)
+            scenario = cluster(client=CLIENT | {"commands": commands})
+            self.play_error(scenario, "invalid_config", value)
         for voters in "some", 0, {"log": "no group"}:
             self.play(cluster(voters=voters), 65)
 
 
 class Members(ServerCase):
     ENDS = {"before": "import threading\nif gethostname() == 'n2': "
-                      "threading.Timer(2, lambda: os._exit(1)).start()"}
+                      "threading.Timer(2, lambda: os._exit(0)).start()"}
+
+    def test_an_error_is_a_failure_also_after_a_removal(self):
+        fails = self.ENDS["before"].replace("_exit(0)", "_exit(1)")
+        self.play(cluster(voters="all", before=fails), 1, faults=[command("remove", 2)])
+        self.require_violation("assertion", code="server_ended")
 
     def test_only_a_removed_server_may_end(self):
         self.play(cluster(voters="all", **self.ENDS), 0, faults=[command("remove", 2)])
