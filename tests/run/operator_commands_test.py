@@ -59,16 +59,23 @@ class Outcomes(Commands):
                          ["refused"])
 
     def test_a_follower_refuses_but_does_not_outweigh_the_leader(self):
-        self.assertEqual(self.outcomes(group(), 2, command(6, "remove", 4, "follower")), ["refused"])
-        self.assertEqual(self.outcomes(group(), 0, command(6, "remove", 4, "all")), ["took_effect"])
+        for to, code, outcome in ("follower", 2, "refused"), ("all", 0, "took_effect"):
+            self.assertEqual(self.outcomes(group(), code, command(6, "remove", 4, to)), [outcome])
 
     def test_a_command_to_a_dead_node_has_no_known_outcome(self):
         self.assertEqual(self.outcomes(group(), 2, crash(1, 4), command(6, "remove", 3, 4)),
                          ["unknown"])
 
     def test_a_change_that_is_never_committed_has_not_taken_effect(self):
-        faults = crash(0, 2), command(2.9, "add_voter", 2)
-        self.assertEqual(self.outcomes(group(2, voters=1), 2, *faults), ["unknown"])
+        faults = command(4, "transfer_leadership", 1), crash(5, [2, 3]), command(6, "remove", 3, 1)
+        self.assertEqual(self.outcomes(group(3), 2, *faults), ["took_effect", "unknown"])
+
+    def test_a_lost_command_gets_no_credit_for_what_happens_anyway(self):
+        lead = command(4, "transfer_leadership", 1)
+        faults = lead, crash(6, 1), command(6.1, "transfer_leadership", to=1)
+        self.assertEqual(self.outcomes(group(3), 2, *faults)[1], "unknown")
+        faults = lead, crash(5, 3), command(6, "remove", 3, to=3), command(9, "remove", 3)
+        self.assertEqual(self.outcomes(group(3), 2, *faults)[1:], ["unknown", "took_effect"])
 
     def test_a_transfer_that_the_target_loses_has_no_effect(self):
         faults = (command(4, "transfer_leadership", 1), {"at": "6s", "drop_outbound": 2},
@@ -78,7 +85,8 @@ class Outcomes(Commands):
 
     def test_of_a_repeated_command_one_firing_suffices_also_in_a_replay(self):
         faults = {"at": "0s", "crash": 4, "for": "7s"}, command(5, "add_voter", 4, every="1s")
-        self.assertEqual(set(self.outcomes(group(voters=3), 0, *faults)), {"refused", "took_effect"})
+        outcomes = self.outcomes(group(voters=3), 0, *faults)
+        self.assertEqual(set(outcomes), {"refused", "took_effect"})
         self.command("replay out", 0)
 
     def test_random_faults_may_defeat_a_command_in_some_runs_but_not_in_all(self):
@@ -97,7 +105,8 @@ class Outcomes(Commands):
         scenario = group(voters=3)
         scenario["nodes"]["lb"] = {"algorithm": "balancer", "members": ["db"]}
         scenario["workload"]["target"] = "lb"
-        self.assertEqual(self.outcomes(scenario, 0, command(5, "disable", 4, "lb")), ["took_effect"])
+        outcomes = self.outcomes(scenario, 0, command(5, "disable", 4, "lb"))
+        self.assertEqual(outcomes, ["took_effect"])
 
 
 class Rules(Commands):
@@ -110,7 +119,8 @@ class Rules(Commands):
         faults = crash(0, 2), command(7, "add_voter", 2, optional=True)
         self.assertEqual(self.outcomes(group(2, voters=1), 0, *faults), ["refused"])
         self.assertEqual(self.summary()["metrics"]["failed"], 0)
-        self.assertEqual(self.outcomes(group(2, voters=1, like="etcd"), 0, *faults), ["took_effect"])
+        etcd = group(2, voters=1, like="etcd")
+        self.assertEqual(self.outcomes(etcd, 0, *faults), ["took_effect"])
         require_values(observed_in(self.summary()), "too_few_running", running=1, voters=2)
 
     def test_only_the_paper_lets_one_of_two_remove_the_other(self):
@@ -122,6 +132,18 @@ class Rules(Commands):
         faults = {"at": "4s", "crash": [1, 2], "for": "3s"}, command(9, "set_voters", [3, 4, 5])
         self.results(group(5, voters=3), 0, *faults)
         require_values(observed_in(self.summary()), "too_few_running", running=1, voters=3)
+
+    def test_a_spare_that_has_heard_nothing_does_not_decide_who_votes(self):
+        self.results(group(5, voters=3), 0, command(5, "add_voter", 4), crash(7, [1, 2, 3, 4]))
+        require_values(observed_in(self.summary()), "too_few_running", running=0, voters=4)
+
+    def test_etcd_is_not_accused_if_only_the_removed_leader_knows_of_its_removal(self):
+        scenario = group(2, membership_rules="etcd") | {
+            "network": {"latency": "20ms"}, "check": ["agreement", "liveness"]}
+        scenario["workload"]["arrivals"] = {"poisson": "200/s"}
+        self.results(scenario, 2, command(4, "transfer_leadership", 1), command(10, "remove", 1),
+                     {"at": "10.025s", "drop_outbound": 1, "for": "1s"})
+        require_reason(self.summary(), "change_unfinished")
 
     def test_sweeps_find_nothing_under_the_rules_of_etcd(self):
         for config in {"like": "etcd"}, {"membership_rules": "etcd"}, {"parallel_writes": True}:
@@ -139,7 +161,8 @@ class ParallelWrites(Commands):
         for each in map(json.loads, lines):
             node = each["node"]
             if each["what"] == "stated" and each["name"] in ("committed", "appended"):
-                (stated if each["name"] == "committed" else appended)[node] = each["fields"]["index"]
+                indexes = stated if each["name"] == "committed" else appended
+                indexes[node] = each["fields"]["index"]
                 ahead += stated.get(node, 0) > appended[node]
             elif each["what"] == "sent" and each["name"] == "AppendEntries":
                 self.assertLessEqual(each["fields"]["commit_index"], stated.get(node, 0))

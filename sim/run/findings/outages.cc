@@ -175,9 +175,9 @@ void add_observations(const MeasuredRun& run, OutageReport& report) {
   for (const auto& [node, download] : run.observer.downloads()) {
     if (!run.service.has_node(node) || !is_during({download.from, download.to})) continue;
     report.observations.push_back(
-        Note("fetching_snapshot",
-             formatted("{} was fetching a snapshot {}", run.scenario.node_names().label(node),
-                       period_text({download.from, download.to}, now)))
+        Note("fetching_snapshot", formatted("{} was fetching a snapshot or a log {}",
+                                            run.scenario.node_names().label(node),
+                                            period_text({download.from, download.to}, now)))
             .with("node", to_text(node)));
   }
   const auto& [path, length, until] = run.world.counters().longest_hold;

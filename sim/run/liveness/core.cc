@@ -27,6 +27,13 @@ bool has_quorum_with_state(std::vector<NodeId> nodes, const World& world, const 
 // Explains why no healing lets the group make progress; empty if some healing does.
 std::optional<Note> why_no_core(const NodeGroup& group, const std::vector<NodeId>& startable,
                                 const World& world, const Voters& voters) {
+  if (!voters.can_go_on(startable) && startable.size() == group.count) {
+    return Note("change_unfinished",
+                formatted("a change of the voters of \"{}\" is unfinished, and by the members that "
+                          "its nodes know, there is no quorum",
+                          group.name))
+        .with("group", group.name);
+  }
   if (!voters.can_go_on(startable)) {
     return Note("too_few_can_start", formatted("only {} of the {} nodes of \"{}\" can start; the "
                                                "others have damaged disks, so there is no quorum",
