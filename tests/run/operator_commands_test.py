@@ -145,6 +145,13 @@ class Rules(Commands):
                      {"at": "10.025s", "drop_outbound": 1, "for": "1s"})
         require_reason(self.summary(), "change_unfinished")
 
+    def test_a_removed_follower_of_etcd_does_not_depose_the_leader(self):
+        scenario = group(3, like="etcd 3.4") | {"duration": "40s"}
+        scenario["workload"]["arrivals"] = {"poisson": "1/s"}
+        self.play(scenario, 0, options="--trace facts",
+                  faults=[command(4, "transfer_leadership", 1), command(12, "remove", 3)])
+        self.assertLess(self.stated("elected")[-1]["time"], 5e9)
+
     def test_sweeps_find_nothing_under_the_rules_of_etcd(self):
         for config in {"like": "etcd"}, {"membership_rules": "etcd"}, {"parallel_writes": True}:
             self.sweep(group(voters=3, **config), 150, 0)

@@ -170,7 +170,7 @@ void Raft::begin_round(Leader& leader, Step<Raft>& step) {
   ++reads.round;
   reads.begun = step.now();
   reads.answered.assign(step.members().size(), false);
-  step.broadcast(Heartbeat{term_, reads.round});
+  ask_voters(Heartbeat{term_, reads.round}, step);
   receive(step.self(), HeartbeatReply{term_, reads.round}, step);
 }
 

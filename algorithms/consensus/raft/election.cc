@@ -49,6 +49,8 @@ void Raft::stand_for_election(Step<Raft>& step) {
 // able to win (Figure 4.7); its own vote does not count. Only the previous configuration matters:
 // it was committed before the latest change began.
 bool Raft::may_stand(NodeId self) const {
+  // In etcd, the process of a node ends when it is told of its removal.
+  if (config_.has_rules_of_etcd() && commit_index_ < removed_at_) return false;
   if (configuration().is_voter(self)) return true;
   if (configured_at() <= commit_index_ || config_.has_rules_of_etcd()) return false;
   const bool first = changes_.size() == 1;
