@@ -43,7 +43,8 @@ class LikeEtcd(simulator.Case):
         order = {"nodes": "leader", "command": "add_learner" if node > count else "remove"}
         self.play({"nodes": model(count + 1, voters=count, **config)}, 0, duration="12.5s",
                   check=["election_safety"],
-                  faults=[*faults, {"at": "12s", "administer": {**order, "node": node}, "optional": True}])
+                  faults=[*faults, {"at": "12s", "administer": {**order, "node": node},
+                                    "optional": True}])
         lines = (self.folder / "out/trace.jsonl").read_text().splitlines()[1:]
         return any(json.loads(line)["time"] >= 12e9 for line in lines if '"reconfigured"' in line)
 

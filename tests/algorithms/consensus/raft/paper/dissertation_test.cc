@@ -179,6 +179,10 @@ TEST_CASE(
       [](Bug bug) {
         RaftGroup group(5, voting(3, bug));
         group.lead(n1);
+        for (const std::int64_t node : {4, 5}) {
+          group.administer(n1, Administration::add_learner, node);
+          group.settle();
+        }
         group.administer(n1, Administration::add_voter, 4);
         group.administer(n1, Administration::add_voter, 5);
         group.settle({n1, n4, n5});
@@ -199,6 +203,7 @@ TEST_CASE(
   RaftGroup group(4, voting(3));
   group.lead(n1);
   group.administer(n1, Administration::add_voter, 4);
+  group.replicate(n1, n4);  // It catches up first.
   CHECK(group.last().message_to<AppendEntries>(n4) != nullptr);
   group.replicate(n1, n2);
   CHECK(group.state(n1).commit_index == LogIndex{1});  // two of four
@@ -211,8 +216,11 @@ TEST_CASE(
     "log, when an entry is removed") {
   RaftGroup group(4, voting(3));
   group.lead(n1);
-  group.isolate(n1);
   group.administer(n1, Administration::add_voter, 4);
+  group.replicate(n1, n4);
+  REQUIRE(group.state(n1).last_index == LogIndex{2});
+  group.drop_all();
+  group.isolate(n1);
   group.lead(n2);
   group.heal();
   group.beat(n2);
@@ -242,6 +250,7 @@ TEST_CASE(
         RaftGroup group(5, voting(4, bug));
         group.lead(n1);
         group.administer(n1, Administration::add_voter, 5);
+        group.replicate(n1, n5);  // It catches up first.
         group.deliver<AppendEntries>(n1, n5);
         group.drop_all();
         group.crash(n1);

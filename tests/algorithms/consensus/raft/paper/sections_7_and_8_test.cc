@@ -109,6 +109,8 @@ TEST_CASE("raft 7: the snapshot also includes the latest configuration in the lo
         group.isolate(n4);
         group.administer(n1, Administration::add_voter, 4);
         group.settle();
+        group.ask_to_write(n1, 10);
+        group.settle();
         group.heal();
         group.beat(n1);
         group.fire(n4, Timer::election);
