@@ -363,6 +363,9 @@ void Raft::back_up(Leader::Progress& follower, const AppendReply& reply) const {
 
 // The last entry that a quorum holds, but at least commitIndex. Tries the members' matchIndex
 // values in ascending order until one lacks a quorum.
+//
+// Not in the paper: the leader of etcd sends entries while it writes them, but then waits for its
+// disk before it does anything else. So fast followers do not hide its slow disk.
 LogIndex Raft::held_by_quorum(const Leader& leader, const Step<Raft>& step) const {
   constexpr LogIndex none{~std::uint64_t{0}};
   LogIndex n = commit_index_;
@@ -373,6 +376,7 @@ LogIndex Raft::held_by_quorum(const Leader& leader, const Step<Raft>& step) cons
     }
     const auto holds = [&](std::size_t i) { return leader.progress[i].match_index >= next; };
     if (next == none || !is_quorum(Phase::two, step, holds)) return n;
+    if (config_.is_product && !holds(position_of(step.self(), step.members()))) return n;
     n = next;
   }
 }
