@@ -118,7 +118,7 @@ class Members(Case):
 
     def test_the_ring_keeps_n_members(self):
         self.shipped("replication/join_and_leave",
-                     faults=[command(f"{n}s", 1, "remove", n) for n in (1, 2)])
+                     faults=[command(f"{n}s", 1, "remove", n) | {"optional": True} for n in (1, 2)])
         self.assertEqual({r["member"] for r in self.records("member_changed")}, {1})
 
     def test_swim_knows_who_has_joined_left_and_failed(self):

@@ -349,7 +349,7 @@ class Progress(Case):
         scenario = {"duration": "2s", "workload": LOAD, "check": ["liveness"],
                     "nodes": {"s": {**RAFT, "config": {"check_quorum": True}}},
                     "faults": [{"at": "1s", "loss": "100%", "for": "10ms"},
-                               {"at": "1s", "administer": "leader"}]}
+                               {"at": "1s", "administer": "leader", "optional": True}]}
         self.play(scenario, 0)
         self.assertEqual(self.summary()["checks"]["transfer_succeeds"], 1)
         self.play(scenario, 1, options="--set bug=transfer_vote_refused")
