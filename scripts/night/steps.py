@@ -210,11 +210,12 @@ def precision(night, job):
     pytest(job, night.ballast, "curve/calibration_test.py", BALLAST_RANDOM="4001..4100")
 
 
-@step(3 * MINUTE)
+@step(4 * MINUTE)
 def etcd(night, job):
-    """Raft with `like` must have the downtime of the real etcd"""
+    """Raft with `like` must have the downtime of the real etcd, and take the same commands"""
     install(job, "--servers")
     pytest(job, night.ballast, "algorithms/consensus/raft/etcd_oracle_test.py")
+    pytest(job, night.ballast, "algorithms/consensus/raft/etcd_membership_test.py")
 
 
 @step(10, weight=6)

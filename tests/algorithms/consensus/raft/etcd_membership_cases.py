@@ -117,6 +117,6 @@ def random_case(seed):
                 at + 6 + LAST_SECONDS)
 
 
-PUBLISHED = [random_case(seed) for seed in range(101, 131)]
+PUBLISHED = [random_case(seed) for seed in range(301, 331)]
 # results/products.md gives the causes.
 KNOWN_MISSES = {}
