@@ -125,7 +125,7 @@ class Checks(simulator.Case):
     def test_a_confirmed_command_takes_effect(self):
         self.finds("command_takes_effect", configured(RAFT, "server", voters=3), "server",
                    "dropped_change_confirmed", check=["liveness"],
-                   faults=[order("1s", "add_learner", node) | {"optional": True} for node in (4, 5)])
+                   faults=[order("1s", "add_learner", n) | {"optional": True} for n in (4, 5)])
 
     def test_lost_copies_are_restored(self):
         self.finds("copies_restored", SHARDS, "directory", "never_repairs", check=["liveness"])
