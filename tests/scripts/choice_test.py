@@ -52,6 +52,7 @@ class Choice(simulator.Case):
                   f"{RAFT}/etcd_oracle.py", f"{RAFT}/forwarding.py", f"{RAFT}/elected.py",
                   "algorithms/consensus", "algorithms/consensus/snapshot_size.py",
                   "algorithms/consensus/large_values.py", f"{RAFT}/like_etcd.py",
+                  f"{RAFT}/etcd_membership.py",
                   "algorithms/consensus:long", "algorithms/consensus/snapshot_size.py:long",
                   *ALWAYS}
         self.assertEqual(self.chosen("raft"), wanted)
