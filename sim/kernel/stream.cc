@@ -4,21 +4,9 @@
 #include <charconv>
 
 #include "sim/base/random.h"
+#include "sim/kernel/packet_text.h"
 
 namespace ballast {
-namespace {
-
-// Puts the body of an HTTP answer between its status line and its headers, because a story has room
-// only for the beginning of a text. Any other text stays as it is.
-std::string with_body_first(const std::string& text) {
-  constexpr std::string_view empty_line = "\r\n\r\n";
-  const std::size_t headers = text.find("\r\n"), end = text.find(empty_line);
-  if (!text.starts_with("HTTP/") || end == std::string::npos) return text;
-  return text.substr(0, headers) + ' ' + text.substr(end + empty_line.size()) +
-         text.substr(headers, end - headers);
-}
-
-}  // namespace
 
 std::string to_text(SocketAddress address) {
   std::string text;
@@ -46,11 +34,10 @@ bool is_text(std::string_view bytes) {
 }
 
 void write_packet(JsonWriter& w, Port port, const std::string& bytes) {
-  constexpr std::size_t longest = 500;
   w.member("port", std::uint32_t{port});
   if (bytes.empty()) return;
   w.member("length", bytes.size());
-  if (is_text(bytes)) w.member("text", with_body_first(bytes).substr(0, longest));
+  if (const std::string text = packet_text(bytes); !text.empty()) w.member("text", text);
 }
 
 bool flip_one_bit(std::string& bytes, std::uint64_t word) {

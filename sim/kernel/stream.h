@@ -48,7 +48,7 @@ struct StreamSegment {
 
 // Whether the bytes are printable ASCII and white space.
 bool is_text(std::string_view bytes);
-// Writes what a trace shows of a packet: the port, the length and the beginning of a text.
+// Writes what a trace shows of a packet: the port, the length and its packet_text().
 void write_packet(JsonWriter& w, Port port, const std::string& bytes);
 // Flips the bit that the random word picks. Returns false if there are no bytes.
 bool flip_one_bit(std::string& bytes, std::uint64_t word);
