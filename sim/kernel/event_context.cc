@@ -13,6 +13,13 @@ bool has_no_event(const NodeCondition& what) {
 
 }  // namespace
 
+void EventContext::announce(OccurrenceKind what, NodeId id) const {
+  Occurrence seen = occurrence(OccurrenceKind::impending, id, {});
+  ++seen.event.value;
+  seen.sentence = name_of(what);
+  show(seen);
+}
+
 void EventContext::show_condition(OccurrenceKind what, NodeId id,
                                   const NodeCondition& condition) const {
   const EventId event =

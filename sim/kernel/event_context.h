@@ -57,6 +57,7 @@ struct EventContext {
   // Numbers an event and folds it into the fingerprint. Effects are folded as they leave.
   [[gnu::always_inline]] EventId begin_event(OccurrenceKind what, NodeId node,
                                              std::uint64_t content) const {
+    if (watched(OccurrenceKind::impending)) announce(what, node);
     ++counters.events;
     last_node = node;
     fold_event(fingerprint, now(), what, node, content);
@@ -78,6 +79,8 @@ struct EventContext {
   }
   // REQUIRES an observer.
   void show(const Occurrence& seen) const { attached.observer->see(seen, *attached.world); }
+  // Shows that an event of this kind is impending. REQUIRES an observer.
+  [[gnu::cold]] void announce(OccurrenceKind what, NodeId id) const;
   // `what` is `imposed` or `lifted`. For most kinds of conditions this begins an event.
   void show_condition(OccurrenceKind what, NodeId id, const NodeCondition& condition) const;
   // Begins an event for damage to a journal. `record` is the first affected one, counted from 0.

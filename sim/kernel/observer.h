@@ -43,6 +43,9 @@ class World;
 //                of no event, so traces and all_occurrences leave it out.
 //   handled      the handler of a step has returned, and the state is the one after the step. This
 //                only completes the step's first occurrence, so all_occurrences leaves it out.
+//   impending   the next event is about to change the node. The sentence names the event's kind.
+//               This comes at least once before each event, except before a delivery or a timer,
+//               whose own occurrence comes early enough. all_occurrences leaves it out.
 enum class OccurrenceKind : std::uint8_t {
   booted,
   received,
@@ -68,14 +71,17 @@ enum class OccurrenceKind : std::uint8_t {
   retransmitted,
   logged,
   held_up,
-  handled
+  handled,
+  impending
 };
 constexpr auto enumerators(OccurrenceKind) {
-  return std::array<std::string_view, 25>{
-      "booted",        "received",         "fired",   "persisted", "stated",  "sent",    "dropped",
-      "flushed",       "assertion_failed", "crashed", "paused",    "resumed", "cut",     "healed",
-      "clock_set",     "imposed",          "lifted",  "corrupted", "damaged", "refused", "finished",
-      "retransmitted", "logged",           "held_up", "handled"};
+  return std::array<std::string_view, 26>{
+      "booted",   "received",      "fired",     "persisted",        "stated",
+      "sent",     "dropped",       "flushed",   "assertion_failed", "crashed",
+      "paused",   "resumed",       "cut",       "healed",           "clock_set",
+      "imposed",  "lifted",        "corrupted", "damaged",          "refused",
+      "finished", "retransmitted", "logged",    "held_up",          "handled",
+      "impending"};
 }
 
 using OccurrenceMask = std::uint32_t;

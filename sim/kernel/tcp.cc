@@ -628,6 +628,22 @@ std::vector<Tcp::Path> Tcp::open_on(const LinkSet& links, bool busiest) const {
   return busiest && !busy.empty() ? busy : open;
 }
 
+std::vector<Tcp::End> Tcp::ends_at(NodeId node) const {
+  std::vector<End> ends;
+  if (!is_used()) return ends;
+  for (const ConnectionId id : by_node_[node.value]) {
+    for (const Flow& flow : connections_[*slots_.find(id)].flows) {
+      if (flow.path.from != node || flow.state == State::idle || flow.state == State::gone)
+        continue;
+      const std::string_view state = flow.state == State::connecting ? "connecting"
+                                     : flow.state == State::open     ? "open"
+                                                                     : "closed";
+      ends.push_back({flow.path.to, state, flow.bytes_written - flow.offset_of(flow.next)});
+    }
+  }
+  return ends;
+}
+
 Time Tcp::resumes_at(const NodeSet& among) const {
   Time last;
   for (const auto& [id, slot] : slots_) {

@@ -156,6 +156,14 @@ class Tcp final : public Sockets {
   // Returns the open connections on these links. If `busiest` is set and some of them have data on
   // its way, it returns only those.
   std::vector<Path> open_on(const LinkSet& links, bool busiest) const;
+  // One end of a connection that its machine still knows.
+  struct End {
+    NodeId peer;
+    std::string_view state;         // "connecting", "open" or "closed"
+    std::uint64_t undelivered = 0;  // The peer has yet to get this many bytes.
+  };
+  // Returns the ends at a node, oldest first.
+  std::vector<End> ends_at(NodeId node) const;
   bool has_open(const LinkSet& links) const;
   // Returns when each connection among these nodes will have retransmitted and delivered what it
   // has sent. The time is an estimate for the writes that have not left yet.

@@ -1,5 +1,7 @@
 #include "sim/kernel/timers.h"
 
+#include <algorithm>
+
 namespace ballast {
 
 namespace {
@@ -76,6 +78,15 @@ std::uint32_t Timers::first_due(NodeId id, std::uint32_t kind) const {
     if (!timers_[first].armed || timer.deadline < timers_[first].deadline) first = index;
   }
   return first;
+}
+
+std::vector<Timers::Timer> Timers::armed(NodeId id) const {
+  std::vector<Timer> found;
+  for (const Timer& timer : timers_) {
+    if (timer.node == id && timer.armed) found.push_back(timer);
+  }
+  std::ranges::stable_sort(found, {}, &Timer::deadline);
+  return found;
 }
 
 std::optional<Time> Timers::next_deadline(NodeId id, std::uint32_t kind) const {

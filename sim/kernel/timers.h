@@ -76,6 +76,8 @@ class Timers {
   }
   void disarm_all(NodeId id);
 
+  // Returns the armed timers of a node, by deadline.
+  std::vector<Timer> armed(NodeId id) const;
   // Of a node's armed timers of one kind, these two take the one that is due first, if any.
   std::optional<Time> next_deadline(NodeId id, std::uint32_t kind) const;
   void expire_now(NodeId id, std::uint32_t kind, Scheduler& scheduler);

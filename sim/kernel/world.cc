@@ -238,6 +238,7 @@ bool World::step(Time limit) try {
 // Releases the oldest waiting effects. Each step that a flush covers has an event of its own, so
 // that a crash can fall between any two.
 void World::flush_completed(const Event& event) {
+  announce(OccurrenceKind::flushed, event.node);
   Machine& node = at(event.node);
   const std::uint32_t slot = node.take_flushed();
   HeldStep& held = held_steps_[slot];
@@ -260,6 +261,7 @@ void World::flush_completed(const Event& event) {
 }
 
 void World::start(NodeId id) {
+  announce(OccurrenceKind::booted, id);
   Machine& node = at(id);
   node.start();
   node.inform_process(timers_, scheduler_);

@@ -207,6 +207,7 @@ class World {
   const Pools& pools() const { return pools_; }
   const Network& network() const { return messaging_.network(); }
   const Tcp& tcp() const { return messaging_.tcp(); }
+  const Timers& timers() const { return timers_; }
   // The deadline of the timer that fire_now() would fire; nothing if none is armed.
   std::optional<Time> timer_due(NodeId node, std::uint32_t timer) const {
     return timers_.next_deadline(node, timer);
@@ -241,10 +242,15 @@ class World {
   [[gnu::always_inline]] EventContext event_context() {
     return {scheduler_, machines_, pools_, counters_, fingerprint_, last_node_, attached_};
   }
+  // An event that changes its node before it gets its number calls this first.
+  [[gnu::always_inline]] void announce(OccurrenceKind what, NodeId node) {
+    if (watched(OccurrenceKind::impending)) event_context().announce(what, node);
+  }
   // Equals EventContext::begin_event(). Building a context would cost each event
   // a dozen instructions.
   [[gnu::always_inline]] EventId begin_event(OccurrenceKind what, NodeId node,
                                              std::uint64_t content) {
+    if (what != OccurrenceKind::received && what != OccurrenceKind::fired) announce(what, node);
     ++counters_.events;
     last_node_ = node;
     fold_event(fingerprint_, now(), what, node, content);

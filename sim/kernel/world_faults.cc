@@ -16,10 +16,13 @@ void World::crash(NodeId id, CrashStyle style) {
   if (!node.is_up()) {
     if (node.refuses_connections() && !style.refuses)
       event_context().show_command(id, "power_loss");
+    if (node.refuses_connections() && !style.refuses && node.process->keeps_files())
+      announce(OccurrenceKind::damaged, id);
     const std::string undone = style.refuses ? "" : lose_power(node, id);
     if (!undone.empty()) event_context().report_damage(id, node.disk.durable(), undone);
     return messaging_.end_connections(event_context(), id, /*has_event=*/false);
   }
+  announce(OccurrenceKind::crashed, id);
   node.disk.survive(journal_of(node), style, fault_stream(Purpose::damage, id, 0));
   const std::uint64_t lost = node.process->journal_size() - node.disk.durable();
   const EventId event = begin_event(OccurrenceKind::crashed, id, lost);

@@ -74,6 +74,18 @@ void append_condition(std::string& out, const Occurrence& seen, const World& wor
   std::visit([&](const auto& held) { write_json(w, held); }, *seen.condition);
 }
 
+void append_message(std::string& out, const Occurrence& seen, const World& world,
+                    std::string_view fields) {
+  append(out, ",\"peer\":\"", world.name(seen.peer));
+  append(out, ",\"message\":", seen.message);
+  append(out, ",\"name\":\"", world.pools()[seen.payload].message_name(seen.payload.slot));
+  if (seen.what == OccurrenceKind::dropped) {
+    append(out, ",\"reason\":\"", name_of(seen.reason));
+  } else {
+    out.append(",\"fields\":").append(fields);
+  }
+}
+
 }  // namespace
 
 void append_trace_details(std::string& out, const Occurrence& seen, const World& world,
@@ -82,18 +94,8 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
     case OccurrenceKind::sent:
     case OccurrenceKind::received:
     case OccurrenceKind::dropped:
-    case OccurrenceKind::corrupted: {
-      append(out, ",\"peer\":\"", world.name(seen.peer));
-      append(out, ",\"message\":", seen.message);
-      const AnyPool& pool = world.pools()[seen.payload];
-      append(out, ",\"name\":\"", pool.message_name(seen.payload.slot));
-      if (seen.what == OccurrenceKind::dropped) {
-        append(out, ",\"reason\":\"", name_of(seen.reason));
-      } else {
-        out.append(",\"fields\":").append(fields);
-      }
-      return;
-    }
+    case OccurrenceKind::corrupted:
+      return append_message(out, seen, world, fields);
     case OccurrenceKind::stated:
       append(out, ",\"name\":\"", seen.fact->name());
       out.append(",\"fields\":").append(fields);
@@ -140,6 +142,7 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
     case OccurrenceKind::finished:
     case OccurrenceKind::held_up:
     case OccurrenceKind::handled:
+    case OccurrenceKind::impending:
     case OccurrenceKind::flushed:
     case OccurrenceKind::paused:
     case OccurrenceKind::resumed:

@@ -3,6 +3,7 @@
 #include "sim/base/escape.h"
 #include "sim/kernel/world.h"
 #include "sim/output/text/json_text.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
@@ -63,8 +64,10 @@ std::string occurrence_text(const Occurrence& seen, const World& world, const Na
              std::string(name_of(seen.reason)) + ")";
     case OccurrenceKind::retransmitted:
       return "TCP retransmitted to " + names.of(seen.peer);
-    case OccurrenceKind::fired:
-      return "timer \"" + std::string(world.process(seen.node).timer_name(seen.timer)) + "\" fired";
+    case OccurrenceKind::fired: {
+      const std::string_view timer = world.process(seen.node).timer_name(seen.timer);
+      return timer == sleep_timer ? "woke from a sleep" : formatted("timer \"{}\" fired", timer);
+    }
     case OccurrenceKind::logged:
       return formatted("logged: {}", seen.sentence);
     case OccurrenceKind::stated:
@@ -98,6 +101,7 @@ std::string occurrence_text(const Occurrence& seen, const World& world, const Na
     case OccurrenceKind::finished:
     case OccurrenceKind::held_up:
     case OccurrenceKind::handled:
+    case OccurrenceKind::impending:
     case OccurrenceKind::flushed:
     case OccurrenceKind::paused:
     case OccurrenceKind::resumed:
