@@ -1,10 +1,11 @@
 # Text files that are built in; see base/embedded.h.
 file(GLOB_RECURSE embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
   base/*.tsv
-  cli/shells/* cli/starters/* extensions/programs/starters/*
+  cli/shells/* cli/starters/* extensions/programs/starters/* extensions/programs/host/*.py
   extensions/histories/*.css extensions/histories/*.js
   nemesis/profiles/*.json
   output/page/*.css output/page/*.html output/page/*.js
+  replay/commands/*.py
   scenario/hardware/*.json scenario/regions/*.csv
   sweep/jobs/*)
 ballast_leave_out(embedded sim/ ${ballast_absent_parts})

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <ctime>
+#include <mutex>
 #include <string>
 #include <thread>
 #include <utility>
@@ -31,10 +32,13 @@ struct WatchedHandler {
   Duration first_cpu_time;
 };
 
+std::mutex polling;
+
 void poll_forever(void (*report)(StuckHandler&)) {
   std::vector<WatchedHandler> running;
   for (;;) {
     std::this_thread::sleep_for(std::chrono::nanoseconds(poll_interval.ns));
+    const std::scoped_lock lock(polling);
     const std::vector<WatchedHandler> before = std::exchange(running, {});
     for (const RunningHandler& handler : HandlerWatch::running()) {
       const auto known = std::ranges::find_if(
@@ -63,5 +67,7 @@ std::string StuckHandler::description() const {
 void watch_for_endless_handlers(void (*report)(StuckHandler&)) {
   std::thread(poll_forever, report).detach();
 }
+
+void stop_watching_handlers() { polling.lock(); }
 
 }  // namespace ballast

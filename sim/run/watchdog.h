@@ -25,5 +25,8 @@ struct StuckHandler {
 // Starts a thread that watches all worlds of this process. Four times a second the thread calls
 // `report` for each handler that has not returned for a second or more.
 void watch_for_endless_handlers(void (*report)(StuckHandler&));
+// Ends those calls for good. The thread then holds no lock that another needs, so the process may
+// fork.
+void stop_watching_handlers();
 
 }  // namespace ballast
