@@ -13,6 +13,7 @@ string(JOIN | ballast_cold_sources
   "/observability/.*/(anomalies|critical_path|dependencies|formats)[.]cc$"
   "/observability/.*/(incident|overload|ranking|reruns)[.]cc$"
   "/extensions/programs/(groups|last_words|host/interfaces|host/place)[.]cc$"
+  "/extensions/programs/host/stacks[.]cc$|/extensions/programs/host/unwinder[.]cc$"
   "/extensions/programs/servers/(first_start|machine_files|scenario|spec)[.]cc$"
   "^algorithms/.*/(config|mutants|notes|products|trace_files)[.]cc$"
   "^algorithms/monitoring/(parser|sources)[.]cc$")

@@ -307,20 +307,6 @@ class Runner final : public RunExtension {
     return true;
   }
 
-  Report log_waiting_threads() {
-    Report report;
-    bool has_logged = false;
-    const std::uint32_t servers = report_.evidence.stall ? scenario_.server_count() : 0;
-    run_phase([&] {
-      for (NodeId node{1}; node.value <= servers; ++node.value)
-        has_logged |= world_.process(node).log_waits(node);
-    });
-    if (has_logged)
-      report.notes.push_back(
-          {"thread_waits_logged", "program.log ends with the places where the threads wait"});
-    return report;
-  }
-
   // Replaces a violation of liveness by one of linearizability, if the history has one. Nodes whose
   // data has diverged often stall later, and the wrong answer is nearer to the cause.
   void prefer_linearizability_violation() {
@@ -438,8 +424,10 @@ class Runner final : public RunExtension {
          {&Runner::measure_later_phases, &Runner::tell_of_leaders, &Runner::finish_checks,
           &Runner::remark_on_programs, &Runner::sum_up_checks, &Runner::tell_of_clients,
           &Runner::tell_of_defaults, &Runner::tell_of_tcp, &Runner::tell_of_faults,
-          &Runner::tell_of_restarts, &Runner::log_waiting_threads})
+          &Runner::tell_of_restarts})
       report_.add((this->*part)());
+    if (options_.recorder != nullptr)
+      run_phase([&] { options_.recorder->end(world_, report_.evidence); });
     // The findings on outages come first, because they concern the clients.
     Report all = explain_outages();
     all.evidence = std::move(report_.evidence);

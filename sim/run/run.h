@@ -52,6 +52,8 @@ class Recorder : public Observer {
   virtual void begin(const Scenario& /*scenario*/, const World& /*world*/) {}
   virtual void line(const HistoryLine& /*line*/) {}
   virtual void sample(const Sample& /*sample*/) {}
+  // The run is over and judged, so a recorder may now use up its programs; see ProgramView.
+  virtual void end(const World& /*world*/, const ViolationEvidence& /*evidence*/) {}
   // Whether the run should measure ServiceReport::tiers and ServiceReport::slowest, which takes
   // time and memory for each request.
   virtual bool wants_tiers() const { return false; }

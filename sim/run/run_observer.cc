@@ -229,7 +229,7 @@ const Voters& RunObserver::voters_at(std::size_t group, Time at) const {
 void RunObserver::see(const Occurrence& seen, const World& world) {
   if (recorder_ != nullptr && (recorder_->wants() & mask_of(seen.what)) != 0)
     recorder_->see(seen, world);
-  if (seen.what == OccurrenceKind::handled) return;
+  if (seen.what == OccurrenceKind::handled || seen.what == OccurrenceKind::impending) return;
   if (tier_meter_) tier_meter_->see(seen, world);
   if (slow_request_meter_) slow_request_meter_->see(seen, world);
   if (seen.what == OccurrenceKind::stated) {

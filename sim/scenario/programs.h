@@ -59,6 +59,10 @@ class Programs {
   // Starts the real servers of a valid scenario once, and reports those that do not become ready.
   // Adds the programs that they run to the digests of their groups. Returns their start-up time.
   virtual std::optional<Duration> await_servers(Scenario&, Reader&) const { return Duration{}; }
+  // Returns what the runs need to know of that trial start, as JSON; empty if they need nothing.
+  virtual std::string trial_json(const Scenario&) const { return {}; }
+  // Takes that JSON, or null, in place of await_servers().
+  virtual void recall_trial(Scenario&, const Value& /*trial*/) const {}
   // Whether a group may have fewer nodes. The files of a real server may name some of them.
   virtual bool may_shrink(const Scenario&, const NodeGroup&) const { return true; }
   // Both make the processes of a scenario that has a dialect.

@@ -545,9 +545,11 @@ bool asks_until_answered(const Workload& workload);
 Duration inactivity_timeout_of(const Scenario& scenario);
 
 // Reads a scenario, reports every error in it, and returns nothing if there is any. A scenario
-// without a name is called after its `file`.
+// without a name is called after its `file`. Real servers get a trial start, unless the scenario is
+// a resolved one and has an `earlier_trial`; see Programs::recall_trial().
 std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
-                                      std::string_view file = "scenario");
+                                      std::string_view file = "scenario",
+                                      const Value* earlier_trial = nullptr);
 
 // The same scenario with every default written out. Reads back to the same run.
 std::string resolved_json(const Scenario& scenario);

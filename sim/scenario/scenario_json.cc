@@ -503,6 +503,12 @@ Places places_in(const Value& scenario, const Scenario& read) {
           workload != nullptr && !workload->is(Value::Kind::null) && !read.workload};
 }
 
+// A scenario without a name has that of its file.
+std::string default_name(std::string_view file) {
+  file.remove_prefix(file.rfind('/') + 1);
+  return utf8(file.substr(0, file.rfind(".json")));
+}
+
 }  // namespace
 
 std::string present_property_name(std::string_view name) {
@@ -512,11 +518,10 @@ std::string present_property_name(std::string_view name) {
   return std::string(successor.empty() ? name : successor);
 }
 
-std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
-                                      std::string_view file) {
+std::optional<Scenario> read_scenario(const Value& value, Problems& problems, std::string_view file,
+                                      const Value* earlier_trial) {
   Scenario s;
-  file.remove_prefix(file.rfind('/') + 1);
-  s.name = utf8(file.substr(0, file.rfind(".json")));
+  s.name = default_name(file);
   const ScenarioHints hints(value);
   Reader r(problems, "scenario", &hints);
   ObjectReader object(value, r);
@@ -576,7 +581,9 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
     return std::nullopt;
   }
   if (!s.check.safety && !s.check.linearizable) s.check.linearizable = usual_linearizable(s);
-  if (!s.all_have(Ability::instant_start) && !await_servers(value, s, r)) return std::nullopt;
+  if (earlier_trial != nullptr) programs().recall_trial(s, *earlier_trial);
+  const bool needs_trial = earlier_trial == nullptr && !s.all_have(Ability::instant_start);
+  if (needs_trial && !await_servers(value, s, r)) return std::nullopt;
   if (problems.empty()) find_notes(s);  // Notes build the network, whose file may have had errors.
   return s;
 }

@@ -144,6 +144,7 @@ class Log final : public Observer {
       case OccurrenceKind::retransmitted:
       case OccurrenceKind::held_up:
       case OccurrenceKind::handled:
+      case OccurrenceKind::impending:
       case OccurrenceKind::flushed:
       case OccurrenceKind::paused:
       case OccurrenceKind::resumed:

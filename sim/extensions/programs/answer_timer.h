@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "sim/base/time.h"
+#include "sim/extensions/programs/process_group.h"
 
 namespace ballast::external {
 
@@ -14,7 +14,7 @@ namespace ballast::external {
 // minute.
 //
 // The timer covers all processes of the program's group, because a script may sleep while its child
-// computes. The program sleeps while all their threads do.
+// computes. The program sleeps while all their threads do. The timer waits while gdb runs.
 class AnswerTimer {
  public:
   enum class Expiry : std::uint8_t { computed, slept };
@@ -22,18 +22,16 @@ class AnswerTimer {
   // The caller waits for at most this long between two calls of poll().
   static constexpr int poll_milliseconds = 50;
 
-  // `program` is a process id, and `group` the id of a process group. Reads no clock, so a prompt
-  // answer costs nothing.
-  AnswerTimer(Duration timeout, int program, int group)
-      : timeout_(timeout), program_(program), group_(group) {}
+  // Reads no clock, so a prompt answer costs nothing.
+  AnswerTimer(Duration timeout, ProcessGroup processes)
+      : timeout_(timeout), processes_(processes) {}
 
   // Returns what the program has done for the whole timeout, or nothing if the wait goes on.
   std::optional<Expiry> poll();
 
  private:
   Duration timeout_;
-  int program_;
-  int group_;
+  ProcessGroup processes_;
   std::optional<std::uint64_t> last_sample_at_;  // This is a value of wall_milliseconds().
   std::optional<Duration> first_cpu_time_;
   Duration time_asleep_;

@@ -4,6 +4,7 @@
 #include "sim/extensions/programs/host/threaded.h"
 #include "sim/extensions/programs/sdk/output.h"
 #include "sim/extensions/programs/servers/server_channel.h"
+#include "sim/replay/commands/debugger.h"
 
 namespace ballast::external {
 namespace {
@@ -12,10 +13,12 @@ class DirectChannel final : public Channel {
  public:
   explicit DirectChannel(const Launch& launch) : child_(launch, sdk_folder_.offered_to({})) {}
   std::string_view ask(std::string_view event) override {
+    if (Debugger::awaits_program()) Debugger::take_program({{child_.pid()}});
     child_.write_line(event);
     return child_.read_line();
   }
   std::string_view log() const override { return child_.log(); }
+  int process_id() const override { return child_.pid(); }
   std::string_view surplus() const override { return child_.unread(); }
   std::vector<SdkMessage> take_sdk_messages() override {
     std::vector<SdkMessage> messages = sdk_folder_.take();

@@ -12,14 +12,15 @@
 
 namespace ballast::external {
 
+class HostedIncarnation;
+
 class Channel {
  public:
   virtual ~Channel() = default;
   // Sends an event and returns the answer, which lasts until the next call. Neither has a newline.
-  // The first event is `hello`. A channel to the host also takes `inspect` as the last event of an
-  // incarnation, and then logs where the threads wait. Or it takes `crash`, and answers with the
-  // cache of files. Throws ProgramError, after which only log(), take_read_files() and
-  // take_sdk_messages() may be called.
+  // The first event is `hello`. A channel to the host also takes `crash` as the last event of an
+  // incarnation, and answers with the cache of files. Throws ProgramError, after which only log(),
+  // take_read_files() and take_sdk_messages() may be called.
   virtual std::string_view ask(std::string_view event) = 0;
   // A program with sockets gets the content of each event `socket` before that event, and may have
   // orders after any answer.
@@ -34,6 +35,10 @@ class Channel {
   // Returns the assertions and events that the program has sent since the last call; see
   // sdk/messages.h.
   virtual std::vector<SdkMessage> take_sdk_messages() = 0;
+  // Returns the present incarnation if the program has virtual time, and otherwise null.
+  virtual HostedIncarnation* hosted() { return nullptr; }
+  // Returns the real process of a program without virtual time.
+  virtual int process_id() const { return 0; }
   // Whether the process can play another incarnation as a new one would.
   virtual bool is_reusable() const { return true; }
   // The program's standard error during the last event.

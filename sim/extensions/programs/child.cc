@@ -279,7 +279,7 @@ int Child::poll_milliseconds() const {
 std::string_view Child::read_line() {
   output_.erase(0, consumed_);
   consumed_ = 0;
-  AnswerTimer timer(timeout_, program_, guard_);
+  AnswerTimer timer(timeout_, processes());
   std::size_t end = output_.find('\n');
   while (end == std::string::npos) {
     std::array<pollfd, 3> pipes{
@@ -315,7 +315,7 @@ std::string_view Child::read_line() {
 
 void Child::read_until(int done, std::string& output) {
   if (++waits_ == 0) reap_forks();
-  for (AnswerTimer timer(timeout_, program_, guard_); output.size() <= longest_line;) {
+  for (AnswerTimer timer(timeout_, processes()); output.size() <= longest_line;) {
     // poll() looks at `done` first, and so sees all output that came before it.
     std::array<pollfd, 3> pipes{
         {{done, POLLIN, 0}, {stdout_.get(), POLLIN, 0}, {stderr_.get(), POLLIN, 0}}};

@@ -10,6 +10,7 @@
 #include "sim/base/errors.h"
 #include "sim/base/text.h"
 #include "sim/base/time.h"
+#include "sim/extensions/programs/process_group.h"
 #include "sim/protocol/host/broken_rule.h"
 
 namespace ballast::external {
@@ -144,6 +145,7 @@ class Child {
   void forget_taken_log() { taken_log_.clear(); }
   int input() const { return stdin_.get(); }  // never blocks
   int pid() const { return program_; }
+  ProcessGroup processes() const { return {program_, guard_}; }
 
  private:
   static void open_pipe(Descriptor& reading, Descriptor& writing);

@@ -167,14 +167,6 @@ void Conversation::expect_silence() const {
       "; all effects belong into one answer, but it went on with " + excerpt(take_line(surplus))};
 }
 
-bool Conversation::inspect(NodeId node) const {
-  if (listener_ == nullptr || !channel_) return false;
-  constexpr std::string_view event = R"({"event":"inspect"})";
-  channel_->ask(event);
-  listener_->hear({node, event, {}, channel_->log()});
-  return !channel_->log().empty();
-}
-
 void Conversation::end() {
   if (channel_) program_.give_back(std::move(channel_));
   twin_.reset();

@@ -35,9 +35,8 @@ class Conversation {
   }
   // Throws ProgramError if a second answer has followed the last one.
   void expect_silence() const;
-  // Tells the listener where the threads of a hosted program wait. Returns false if nobody listens.
-  // Only end() may follow.
-  bool inspect(NodeId node) const;
+  // Returns the process of the incarnation. A copy has none until it is asked.
+  Channel* channel() const { return channel_.get(); }
   // The bytes of all events and answers, in all incarnations.
   std::uint64_t bytes() const { return bytes_; }
   // The files of this machine that the program has read, in all incarnations.

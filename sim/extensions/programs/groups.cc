@@ -347,6 +347,12 @@ class ExternalPrograms final : public Programs {
   std::optional<Duration> await_servers(Scenario& scenario, Reader& r) const override {
     return external::await_servers(scenario, r);
   }
+  std::string trial_json(const Scenario& scenario) const override {
+    return external::trial_json(scenario);
+  }
+  void recall_trial(Scenario& scenario, const Value& trial) const override {
+    external::recall_trial(scenario, trial);
+  }
   bool may_shrink(const Scenario& scenario, const NodeGroup& group) const override {
     return !runs_servers(scenario) || external::may_shrink_beside_servers(scenario, group);
   }

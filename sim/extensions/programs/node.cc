@@ -6,6 +6,7 @@
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/conversation.h"
 #include "sim/extensions/programs/host/file_change.h"
+#include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/host/socket_bridge.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/sdk/messages.h"
@@ -57,7 +58,7 @@ void write_reply(JsonWriter& w, const Answer& answer) {
   w.member("leader", answer.response.leader.value);
 }
 
-class ProgramNode final : public Process {
+class ProgramNode final : public Process, private ProgramView {
  public:
   explicit ProgramNode(const Settings& settings)
       : algorithm_(settings.program->algorithm()),
@@ -184,7 +185,7 @@ class ProgramNode final : public Process {
   std::uint64_t bytes_exchanged() const override {
     return is_hosted_ ? conversation_.bytes() - report_bytes_ : 0;
   }
-  bool log_waits(NodeId self) const override { return is_hosted_ && conversation_.inspect(self); }
+  const ProgramView* program() const override { return this; }
   void add_to(ProgramReport& report) const override {
     if (server() != nullptr) {
       for (const std::string& words : usable_settings(*server()))
@@ -309,6 +310,90 @@ class ProgramNode final : public Process {
  private:
   const ServerSpec* server() const { return settings_.program->server(); }
 
+  // --- ProgramView ---
+
+  // Returns null unless a process with virtual time runs.
+  HostedIncarnation* incarnation() const {
+    Channel* channel = conversation_.channel();
+    return channel != nullptr && running_as_ && !has_ended_ ? channel->hosted() : nullptr;
+  }
+
+  std::optional<std::vector<OpenSocket>> sockets() const override {
+    if (!settings_.site) return std::nullopt;
+    return incarnation() != nullptr ? incarnation()->sockets().list() : std::vector<OpenSocket>();
+  }
+  bool has_own_files() const override { return is_hosted_; }
+  std::string_view working_directory() const override { return BALLAST_GUEST_DIRECTORY; }
+  bool is_file_change(std::string_view record) const override {
+    return is_hosted_ && is_file_record(record);
+  }
+  std::vector<UnsyncedFile> unsynced_files(DiskMoment disk) const override {
+    if (!is_hosted_) return {};
+    return unsynced_files_in(changes_beyond(disk.durable), disk.monotonic);
+  }
+  std::vector<ProcessStacks> take_stacks() const override {
+    return incarnation() != nullptr ? incarnation()->take_stacks() : std::vector<ProcessStacks>();
+  }
+  DebugTarget debug_target() const override {
+    if (incarnation() != nullptr) return incarnation()->debug_target();
+    const Channel* channel = is_hosted_ ? nullptr : conversation_.channel();
+    return channel != nullptr ? DebugTarget{{channel->process_id()}} : DebugTarget{};
+  }
+
+  // A process that has ended by itself still holds the cache, until the node learns of its end.
+  const FileCache* open_files() const {
+    Channel* channel = running_as_ ? conversation_.channel() : nullptr;
+    return channel != nullptr && channel->hosted() != nullptr ? &channel->hosted()->files()
+                                                              : nullptr;
+  }
+
+  std::vector<FileChange> changes_in_journal(std::uint64_t from, std::uint64_t to) const {
+    std::vector<FileChange> changes;
+    for (const Item& record : std::span(journal_).subspan(from - dropped_, to - from)) {
+      if (auto change = file_change(record)) changes.push_back(std::move(*change));
+    }
+    return changes;
+  }
+
+  // Returns the changes whose sync is under way, and then those that no sync has taken.
+  std::vector<FileChange> changes_beyond(std::uint64_t durable) const {
+    std::vector<FileChange> changes = changes_in_journal(durable, journal_size());
+    std::ranges::copy(open_files() != nullptr ? open_files()->peek_at_cache() : cache_,
+                      std::back_inserter(changes));
+    return changes;
+  }
+
+  void copy_files(NodeId self, DiskMoment disk, const std::string& live,
+                  const std::string& synced) const override try {
+    const FileCache* open = open_files();
+    if (running_as_ && open == nullptr)
+      throw ProgramError{program_ended, ", and its unsynced changes are gone; stop earlier"};
+    MachineSetup setup;
+    if (settings_.site)
+      setup = settings_.site->setup_for_start(self, settings_, versions_on_disk_, version_);
+    setup = completed(std::move(setup), settings_.program->launch());
+    const auto attributes =
+        open != nullptr ? open->attributes()
+                        : member_as<std::vector<FileAttributes>>(
+                              parsed(R"({"attributes":)" + attributes_ + "}"), "attributes");
+    const auto copy_as_at_next_start = [&](std::vector<FileChange> cached, const std::string& to) {
+      FileCache files(setup, changes_in_journal(dropped_, disk.durable), std::move(cached),
+                      attributes);
+      for (const FileDamage& damage : pending_damage_) files.damage(damage);
+      files.copy_to(to);
+    };
+    std::vector<FileChange> cached = changes_beyond(disk.durable);
+    open != nullptr ? open->copy_to(live) : copy_as_at_next_start(cached, live);
+    std::erase_if(cached,
+                  [&](auto& each) { return !each.survives_any_power_loss(disk.monotonic); });
+    copy_as_at_next_start(std::move(cached), synced);
+  } catch (const ProgramError& error) {
+    throw OutputError{ErrorCode::cannot_write,
+                      formatted("cannot copy the files of {}: {}", self, error.text())};
+  }
+
+  // --- Steps ---
+
   void write_survived_gaps(JsonWriter& w) const {
     std::vector<std::string> gaps;
     std::ranges::set_union(settings_.survived_gaps, report_.survived_gaps,
@@ -329,9 +414,7 @@ class ProgramNode final : public Process {
   // The machine keeps the changes of files that are not durable, whether a sync has begun or not.
   void keep_cache(std::uint64_t durable) try {
     const NodeId self = std::exchange(running_as_, {});
-    for (const Item& record : std::span(journal_).subspan(durable - dropped_)) {
-      if (auto change = file_change(record)) cache_.push_back(std::move(*change));
-    }
+    std::ranges::move(changes_in_journal(durable, journal_size()), std::back_inserter(cache_));
     if (failed_) return;
     const Value answer = parsed(conversation_.ask(self, R"({"event":"crash"})"));
     std::ranges::move(read_changes(get(answer, "cache")), std::back_inserter(cache_));

@@ -14,7 +14,7 @@ namespace ballast {
 namespace {
 
 // Counts the records of a trace up to an event or, without an event, up to a time.
-class RecordCounter final : public Observer {
+class RecordCounter final : public Recorder {
  public:
   RecordCounter(TraceLevel level, EventId event, Time at)
       : wants_(traced_occurrences(level)), event_(event), at_(at) {}

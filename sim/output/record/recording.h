@@ -107,7 +107,7 @@ class Recording final : public Recorder {
 // Lets a second observer, such as the builder of a story, see the run that `first` records.
 class RecorderPair final : public Recorder {
  public:
-  RecorderPair(Recording& first, Observer& second) : first_(first), second_(second) {}
+  RecorderPair(Recording& first, Recorder& second) : first_(first), second_(second) {}
 
   OccurrenceMask wants() const override { return first_.wants() | second_.wants(); }
   bool wants_tiers() const override { return true; }
@@ -119,10 +119,13 @@ class RecorderPair final : public Recorder {
   }
   void line(const HistoryLine& line) override { first_.line(line); }
   void sample(const Sample& sample) override { first_.sample(sample); }
+  void end(const World& world, const ViolationEvidence& evidence) override {
+    second_.end(world, evidence);
+  }
 
  private:
   Recording& first_;
-  Observer& second_;
+  Recorder& second_;
 };
 
 }  // namespace ballast

@@ -83,6 +83,8 @@ struct Story {
   // Tells what happened, oldest first.
   std::vector<StoryStep> steps;
   std::vector<std::string> final_states;
+  // For a stall: where the threads of the programs and real servers wait at the end, as lines.
+  std::string stacks;
   // The rows form the timeline, oldest first.
   std::vector<StoryRow> rows;
   // If the run is too large to be told whole, the steps lack at least so many statements.
@@ -100,6 +102,7 @@ class StoryBuilder final : public Recorder {
   bool wants_states() const override { return log_.wants_states(); }
   JsonWriter::Style state_style() const override { return log_.state_style(); }
   void see(const Occurrence& seen, const World& world) override { log_.see(seen, world); }
+  void end(const World& world, const ViolationEvidence& evidence) override;
 
   // REQUIRES that the outcome, of this very run, holds a violation.
   Story tell(const RunOutcome& outcome) const;
@@ -107,6 +110,7 @@ class StoryBuilder final : public Recorder {
  private:
   const Scenario& scenario_;
   EventLog log_;
+  std::string stacks_;
 };
 
 // Runs the scenario and tells the story of its violation, if it has one.

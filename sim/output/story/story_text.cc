@@ -103,6 +103,13 @@ std::string timeline_section(const Story& story) {
   return text;
 }
 
+// An indented block of code cannot be ended by anything that a program has printed.
+std::string stacks_section(std::string_view stacks) {
+  std::string text = stacks.empty() ? "" : "\n## Where the threads wait\n\n";
+  while (!stacks.empty()) text += formatted("    {}\n", take_line(stacks));
+  return text;
+}
+
 }  // namespace
 
 std::string violation_md(const Scenario& scenario, const Story& story, std::string_view more) {
@@ -126,6 +133,7 @@ std::string violation_md(const Scenario& scenario, const Story& story, std::stri
   text += bullet_section("Earlier violations of other properties", before);
   text += timeline_section(story);
   text += bullet_section("Final state of the nodes", story.final_states);
+  text += stacks_section(story.stacks);
   return text;
 }
 
@@ -150,6 +158,8 @@ std::vector<std::string> in_short(const Story& story) {
   add_steps(story.steps);
   for (std::size_t i = 0; i < std::min(story.diagnosis.size(), max_lines_of_diagnosis); ++i)
     lines.push_back(story.diagnosis[i].text);
+  if (!story.stacks.empty())
+    lines.emplace_back("The story's file ends with the places where the threads wait.");
   return lines;
 }
 
@@ -161,6 +171,7 @@ void write_json(JsonWriter& w, const Story& story) {
   w.member("entry", story.disputed_entry).member("explanation", story.explanation);
   write_lines(w.key("before"), story.earlier_violations);
   write_lines(w.key("diagnosis"), story.diagnosis);
+  if (!story.stacks.empty()) w.member("stacks", story.stacks);
   w.key("outline").begin_array();
   for (const StoryStep& step : story.outline) write_step(w, step);
   w.end_array().key("steps").begin_array();

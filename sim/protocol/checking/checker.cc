@@ -34,8 +34,14 @@ void Checker::raise(const StatedFact& heard, std::string_view code, const Senten
                     std::vector<EventId> witnesses) const {
   std::erase(witnesses, EventId{});
   witnesses.push_back(heard.event);
-  violations_->raise({std::string(property_), sentence, heard.event, heard.at, heard.node,
-                      std::move(witnesses), std::string(code)});
+  violations_->raise({.property = std::string(property_),
+                      .sentence = sentence,
+                      .event = heard.event,
+                      .at = heard.at,
+                      .node = heard.node,
+                      .witnesses = std::move(witnesses),
+                      .code = std::string(code),
+                      .step = heard.cause});
 }
 
 void Checker::undecided(NoteCode code, const Sentence& why) const {

@@ -31,6 +31,9 @@ struct Violation {
   std::string promise = {};
   // This entry of `known_failures` would set the violation aside. It is empty if none could.
   std::string known_as = {};
+  // The event whose handler has stated the clashing fact, if the check knows it. A fact may wait
+  // for the CPU or the disk, and then leaves its node in a later event.
+  EventId step = {};
 };
 
 // Collects the violations of a run. A run ends after the first event that raises one.

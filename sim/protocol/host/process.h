@@ -17,6 +17,7 @@
 namespace ballast {
 
 struct ProgramReport;
+class ProgramView;
 
 // The changes that faults make to a client's workload.
 struct Load {
@@ -154,10 +155,10 @@ class Process {
   virtual std::optional<std::uint32_t> stall_thread(ThreadStall) { return std::nullopt; }
   // For the same: the bytes of all its events and answers, as a measure of its cost.
   virtual std::uint64_t bytes_exchanged() const { return 0; }
-  // For the same, after a recorded run: logs where its threads wait. Returns whether it has.
-  virtual bool log_waits(NodeId /*self*/) const { return false; }
   // For the same: adds what all incarnations so far have done.
   virtual void add_to(ProgramReport&) const {}
+  // Returns the program or the real server that the node runs, or null if it runs none.
+  virtual const ProgramView* program() const { return nullptr; }
 
   // For a sidecar (sidecar.h): whether the payload is one of its messages, its handler for the
   // steps of the main process, whether it is a failure detector, and its verdict on a node.

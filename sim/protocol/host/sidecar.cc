@@ -71,6 +71,10 @@ class WithSidecar final : public ProcessWrapper {
     inner_->add_to(report);
     sidecar_->add_to(report);
   }
+  // The program of a real server's client is a sidecar.
+  const ProgramView* program() const override {
+    return inner_->program() != nullptr ? inner_->program() : sidecar_->program();
+  }
   void see_flush(Duration took) override {
     inner_->see_flush(took);
     sidecar_->see_flush(took);

@@ -66,7 +66,7 @@ class ProcessWrapper : public Process {
     return inner_->stall_thread(stall);
   }
   std::uint64_t bytes_exchanged() const override { return inner_->bytes_exchanged(); }
-  bool log_waits(NodeId self) const override { return inner_->log_waits(self); }
+  const ProgramView* program() const override { return inner_->program(); }
   void add_to(ProgramReport& report) const override { inner_->add_to(report); }
   void see_flush(Duration took) override { inner_->see_flush(took); }
   std::string_view algorithm() const override { return inner_->algorithm(); }

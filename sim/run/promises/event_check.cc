@@ -70,7 +70,8 @@ void EventRunCheck::report_clash(std::string code, const std::string& promise,
                                 .node = now.node,
                                 .witnesses = std::move(witnesses),
                                 .code = std::move(code),
-                                .promise = promise});
+                                .promise = promise,
+                                .step = now.step});
 }
 
 void EventRunCheck::never_stated(std::string_view event) {

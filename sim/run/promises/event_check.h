@@ -19,10 +19,11 @@ struct EventKey {
 // Says who has stated an event, and when.
 struct EventOrigin {
   explicit EventOrigin(const StatedFact& heard)
-      : node(heard.node), at(heard.at), event(heard.event) {}
+      : node(heard.node), at(heard.at), event(heard.event), step(heard.cause) {}
   NodeId node;
   Time at;
   EventId event;
+  EventId step;  // See Violation::step.
 };
 
 // One object judges all entries of its kind in the scenario's list "check".

@@ -52,7 +52,7 @@ enum { disk_size = 1 << 30, size_of_name = 4096 };
 // these values in `what`.
 enum {
   control_no_deadline = -1,  // The program waits for input only.
-  control_loaded = -2,       // The program starts.
+  control_loaded = -2,       // The program starts. Its DebugTable has the address `number`.
   control_refused = -3,      // The program has done what `text` says, and gets no answer.
   // The program syncs the inode `number`, or the folder with this path. The answer has a `ticket`.
   control_sync = -4,
@@ -72,13 +72,33 @@ enum {
   control_executed = -17,  // A process runs the machine's file with this real path.
   // The node asks whether it may see a file of the machine, and gives its path and its real path.
   control_look = -18,
-  control_real_change = -19,    // The node tries to change the machine's file with this path.
-  control_warning = -20,        // A note's message and its code take the place of the two paths.
-  control_socket_file = -21,    // The empty file with the inode `number` stands for a unix socket.
-  control_unknown_call = -22,   // A call has failed, because the host lacks what `text` names.
-  control_read_real = -23,      // The program opens or runs the machine's file with this real path.
-  control_sdk_output = -24,     // The bytes that follow belong to the SDK's stream `number`.
-  control_command_output = -25  // They belong to the stream `number` of a template's commands.
+  control_real_change = -19,   // The node tries to change the machine's file with this path.
+  control_warning = -20,       // A note's message and its code take the place of the two paths.
+  control_socket_file = -21,   // The empty file with the inode `number` stands for a unix socket.
+  control_unknown_call = -22,  // A call has failed, because the host lacks what `text` names.
+  control_read_real = -23,     // The program opens or runs the machine's file with this real path.
+  control_sdk_output = -24,    // The bytes that follow belong to the SDK's stream `number`.
+  control_command_output = -25,  // They belong to the stream `number` of a template's commands.
+  // These two follow an inspection_signal, and get no answer.
+  control_thread = -26,  // The thread `text` has the registers that follow, as a gregset_t.
+  // The process with the id `number` is done. `size` is 1 if it runs Go. Its arguments follow.
+  control_inspected = -27
+};
+
+// The simulator sends this signal to a process of a node while all of them wait. With the value 0,
+// the process describes its threads. With another value, it gives that signal to the guest, whose
+// runtime then prints its stacks. Such a process never runs again. See runtime/inspection.c.
+enum { inspection_signal = 10 };  // SIGUSR1
+
+// Tells gdb where the host keeps the guest's threads. gdb_threads.py lists the same members.
+struct DebugTable {
+  long long is_attached;  // gdb sets this.
+  // These are the addresses of variables, and the size and offsets of a Thread.
+  long long threads, thread_count, current;
+  long long thread_size, state, id, name, registers;
+  // The host calls the first of these functions when it has mapped code, with an argument that is 1
+  // for a new program. It calls the second before a process fails.
+  long long code_mapped, failing;
 };
 // If control_named or control_copied makes a new file, `size` is its mode.
 // For control_look, `size` says why the node looks.
@@ -162,7 +182,6 @@ struct ControlAnswer {
   long long failed_from;    // The syncs from this ticket on have failed. 0 means that none has.
   long long stall;          // The fault with this number stalls a thread. 0 means that none does.
   long long stall_call;     // The thread of this call stalls. The first call during the fault is 1.
-  long long inspect;        // If this is set, the host writes to standard error where threads wait.
   long long is_terminated;  // This is set once the node has been sent SIGTERM.
   long long used;           // The files that have a name take this many bytes of disk_size.
   long long result;

@@ -551,6 +551,41 @@ void FileCache::note_failure(std::vector<FileChange> changes) {
   for (FileChange& change : changes) cache(std::move(change));
 }
 
+std::vector<FileChange> FileCache::peek_at_cache() const {
+  std::vector<FileChange> changes = failed_;
+  for (const auto& [number, each] : cache_) changes.insert(changes.end(), each.begin(), each.end());
+  for (const auto& [number, old] : mapped_) {
+    const File& file = files_.at(number);
+    const std::string content = read_bytes(file.descriptor, 0, old.size());
+    for (std::size_t at = 0; at < content.size(); at += page_size) {
+      std::string page = content.substr(at, page_size);
+      if (old.compare(at, page_size, page) != 0)
+        changes.push_back({FileChange::Kind::write, number, file.path, now_, at, std::move(page)});
+    }
+  }
+  return changes;
+}
+
+// The owner keeps all rights to the copies, and so can remove them.
+void FileCache::copy_to(const std::string& target) const try {
+  fs::create_directories(target);
+  if (!fs::exists(folder_)) return;
+  for (const fs::directory_entry& each : fs::recursive_directory_iterator(folder_)) {
+    const std::string copy = target + each.path().string().substr(folder_.size());
+    const auto found = attributes_.find(number_of(inode_at(each.path())));
+    const std::uint32_t mode = found != attributes_.end()
+                                   ? found->second.mode
+                                   : first_attributes(0, each.is_directory()).mode;
+    if (S_ISSOCK(mode)) continue;
+    each.is_directory() ? fs::create_directory(copy) : fs::copy_file(each.path(), copy);
+    const std::uint32_t owner = each.is_directory() ? S_IRWXU : S_IRUSR | S_IWUSR;
+    fs::permissions(copy, static_cast<fs::perms>((mode & ACCESSPERMS) | owner));
+  }
+} catch (const fs::filesystem_error& error) {
+  throw OutputError{ErrorCode::cannot_write,
+                    formatted("{}: cannot write: {}", visible(target), error.code().message())};
+}
+
 std::vector<FileChange> FileCache::take_cache() {
   sync(sync_everything, {});
   for (auto& [number, in_memory] : std::exchange(cache_, {}))

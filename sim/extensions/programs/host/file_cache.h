@@ -84,6 +84,10 @@ class FileCache {
   // sync writes them (Rebello et al., ATC 2020). Names and sizes stay dirty, and so do mapped
   // pages, because a repeated store cannot be seen.
   void note_failure(std::vector<FileChange> changes);
+  // Returns the changes that no sync has taken, and changes nothing.
+  std::vector<FileChange> peek_at_cache() const;
+  // Copies the files with their modes into a new folder. Throws OutputError.
+  void copy_to(const std::string& target) const;
   // Ends the incarnation.
   std::vector<FileChange> take_cache();
 

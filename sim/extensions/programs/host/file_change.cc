@@ -238,6 +238,33 @@ void write_changes(JsonWriter& w, std::span<const FileChange> changes) {
   w.end_array();
 }
 
+std::vector<UnsyncedFile> unsynced_files_in(std::span<const FileChange> cache, Time now) {
+  std::map<std::string, UnsyncedFile> files;
+  std::map<std::string, std::vector<std::pair<std::uint64_t, std::uint64_t>>> written;
+  for (const FileChange& change : cache) {
+    if (change.is_in_memory() || change.survives_any_power_loss(now)) continue;
+    UnsyncedFile& file = files[change.path];
+    if (change.kind == FileChange::Kind::size) file.is_resized = true;
+    if (change.kind == FileChange::Kind::write)
+      written[change.path].emplace_back(change.at, change.at + change.bytes.size());
+    if (change.kind == FileChange::Kind::name)
+      file.naming = change.added.empty()     ? "removed"
+                    : change.removed.empty() ? "created"
+                                             : "renamed";
+  }
+  std::vector<UnsyncedFile> result;
+  for (auto& [path, file] : files) {
+    file.path = path;
+    std::ranges::stable_sort(written[path]);
+    for (std::uint64_t counted_to = 0; const auto& [from, to] : written[path]) {
+      file.bytes += std::max(to, counted_to) - std::max(from, counted_to);
+      counted_to = std::max(to, counted_to);
+    }
+    result.push_back(std::move(file));
+  }
+  return result;
+}
+
 PowerLoss after_power_loss(std::span<const FileChange> cache, FileSystem system, Time now,
                            Stream& draws) {
   Writeback writeback(system, now, draws);

@@ -14,6 +14,7 @@
 #include "sim/extensions/programs/host/setup.h"
 #include "sim/extensions/programs/item.h"
 #include "sim/protocol/host/program_report.h"
+#include "sim/protocol/host/program_view.h"
 
 namespace ballast::external {
 
@@ -47,6 +48,9 @@ struct FileChange {
   bool is_written_back(Time now) const { return now - made >= writeback_age; }
   // /run and /dev/shm are a tmpfs. No sync writes their changes, and a power loss undoes them all.
   bool is_in_memory() const { return lies_in_tmpfs(path); }
+  bool survives_any_power_loss(Time now) const {
+    return is_written_back(now) && !has_failed && !is_in_memory();
+  }
   // Whether this reaches the disk only after all earlier changes of names. Otherwise a file could
   // be left in a folder that does not exist.
   bool follows_all_names() const;
@@ -66,6 +70,9 @@ std::string_view file_written_by(const Item& record);
 // Both use an array of {"type": ..., "body": ...}, as in the journal of the event `boot`.
 std::vector<FileChange> read_changes(const Value& records);
 void write_changes(JsonWriter& w, std::span<const FileChange> changes);
+
+// Returns the files of which a power loss could undo some of these changes, by path.
+std::vector<UnsyncedFile> unsynced_files_in(std::span<const FileChange> cache, Time now);
 
 struct PowerLoss {
   std::vector<FileChange> survivors;

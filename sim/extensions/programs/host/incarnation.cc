@@ -65,12 +65,15 @@ std::vector<std::string> damage_files(FileCache& files, const Value& boot) {
 
 }  // namespace
 
+MachineSetup completed(MachineSetup setup, const Launch& launch) {
+  return with_real_copies(with_runner(std::move(setup)), launch.directory);
+}
+
 HostedIncarnation::HostedIncarnation(const Launch& launch, const Value& boot)
     : self_(number_at(boot, "self")),
       uptime_{number_at(get(boot, "machine"), "uptime")},
       lead_(lead_of_wall_clock(boot, !launch.server.empty())),
-      setup_(with_real_copies(with_runner(member_as<MachineSetup>(get(boot, "machine"), "setup")),
-                              launch.directory)),
+      setup_(completed(member_as<MachineSetup>(get(boot, "machine"), "setup"), launch)),
       real_files_(setup_, launch.directory, report_),
       files_(setup_, read_changes(get(boot, "journal")),
              read_changes(get(get(boot, "machine"), "cache")),
@@ -78,7 +81,9 @@ HostedIncarnation::HostedIncarnation(const Launch& launch, const Value& boot)
       damage_(damage_files(files_, boot)),
       sockets_({static_cast<std::uint32_t>(self_)}, setup_.addresses, seed_of(boot)),
       program_(with_command(launch, setup_), seed_of(boot), setup_, files_, real_files_, sockets_),
-      gaps_(member_as<std::vector<std::string>>(get(boot, "machine"), "survived_gaps")) {}
+      gaps_(member_as<std::vector<std::string>>(get(boot, "machine"), "survived_gaps")) {
+  if (self_ != 0) program_.offer_to_debugger();  // The process that answers `hello` is no node.
+}
 
 bool HostedIncarnation::absorbs(const Value& event) {
   wall_ = saturating_add(Time{number_at(event, "now")}, lead_);
@@ -195,11 +200,6 @@ std::string HostedIncarnation::cache() {
   write_json(w.key("attributes"), files_.attributes());
   w.end_object();
   return answer;
-}
-
-std::string HostedIncarnation::inspect() {
-  program_.inspect();
-  return take_log();
 }
 
 }  // namespace ballast::external

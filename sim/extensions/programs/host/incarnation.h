@@ -14,6 +14,9 @@
 
 namespace ballast::external {
 
+// Adds to a node's setup the files that the host installs itself. Throws ProgramError.
+MachineSetup completed(MachineSetup setup, const Launch& launch);
+
 // All members throw ProgramError.
 class HostedIncarnation {
  public:
@@ -68,8 +71,10 @@ class HostedIncarnation {
   // Whether a fault or the disk may be the reason why the program is silent.
   bool is_held_up() const { return was_stalled_ || has_synced(); }
   std::string take_log() { return sockets_.take_warnings() + program_.take_log(); }
-  // Returns where the threads wait. The incarnation is of no use afterwards.
-  std::string inspect();
+  const FileCache& files() const { return files_; }
+  // See ProgramView.
+  std::vector<ProcessStacks> take_stacks() { return program_.take_stacks(); }
+  DebugTarget debug_target() const { return program_.debug_target(); }
   // Answers the event `crash` with the changes that no sync has taken and with the attributes of
   // the files, and ends the incarnation.
   std::string cache();

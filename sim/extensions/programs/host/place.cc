@@ -53,6 +53,12 @@ std::string function_at(const std::string& path, std::uint64_t offset) {
 
 }  // namespace
 
+std::string nameless_place(std::string_view binary, std::uint64_t offset) {
+  std::ostringstream place;
+  place << binary << "+0x" << std::hex << offset;
+  return place.str();
+}
+
 std::string place_in_process(int process, std::uint64_t address) {
   std::ifstream maps("/proc/" + std::to_string(process) + "/maps");
   for (std::string line; std::getline(maps, line);) {
@@ -65,10 +71,7 @@ std::string place_in_process(int process, std::uint64_t address) {
     const std::string name = path.substr(path.rfind('/') + 1);
     offset += address - from;
     const std::string function = function_at(path, offset);
-    std::ostringstream place;
-    function.empty() ? place << name << "+0x" << std::hex << offset
-                     : place << function << " in " << name;
-    return excerpt(place.str());
+    return excerpt(function.empty() ? nameless_place(name, offset) : function + " in " + name);
   }
   return "generated code";
 }

@@ -418,6 +418,28 @@ bool SocketTable::is_public(const Socket& socket) const {
          (!socket.local.is_loopback() || addresses_.node_at(socket.local) == self_);
 }
 
+std::vector<OpenSocket> SocketTable::list() const {
+  // This has a word for each State.
+  constexpr const char* states[] = {"", "unconnected", "listening", "connecting", "open", "closed"};
+  std::vector<OpenSocket> found;
+  for (const Socket& socket : sockets_) {
+    if (socket.state == State::unused || socket.family == AF_NETLINK) continue;
+    const auto address = [&](SocketAddress internet, const UnixName& name) {
+      if (!socket.is_internet())  // As in ss(8), "@" begins an abstract name.
+        return excerpt(name.path.starts_with('\0') ? "@" + name.path.substr(1) : name.path);
+      return internet == SocketAddress{} ? "" : to_text(internet);
+    };
+    const bool is_half_closed = socket.state == State::connected && socket.is_read_shut;
+    const std::string protocol = socket.has_datagrams ? "udp" : "tcp";
+    found.push_back(
+        {!socket.is_internet() ? "unix" : protocol + (socket.family == AF_INET6 ? "6" : ""),
+         is_half_closed ? "closed" : states[static_cast<int>(socket.state)],
+         address(socket.local, socket.local_name), address(socket.remote, socket.remote_name),
+         socket.unread.size() + socket.datagram_bytes + socket.queue.size()});
+  }
+  return found;
+}
+
 bool SocketTable::listens_on(Port port) const {
   return std::ranges::any_of(sockets_, [&](const Socket& each) {
     return is_public(each) && (port == 0 || each.local.port == port);

@@ -14,6 +14,7 @@
 #include "sim/extensions/programs/host/setup.h"
 #include "sim/extensions/programs/host/socket_names.h"
 #include "sim/extensions/programs/host/socket_traffic.h"
+#include "sim/protocol/host/program_view.h"
 
 namespace ballast::external {
 
@@ -36,6 +37,8 @@ class SocketTable {
   std::string take_warnings() { return std::exchange(warnings_, {}); }
 
   std::span<const SocketReadiness> readiness() const { return readiness_; }
+  // Returns the sockets that the program has open, except those of netlink.
+  std::vector<OpenSocket> list() const;
   // Whether other machines can connect to this TCP port; 0 stands for any.
   bool listens_on(Port port) const;
   // Whether the program has opened a UDP port for other machines, or has sent one a datagram.

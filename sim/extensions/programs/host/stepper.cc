@@ -14,6 +14,7 @@
 #include <fstream>
 
 #include "sim/base/cancellation.h"
+#include "sim/base/embedded.h"
 #include "sim/base/escape.h"
 #include "sim/base/work_meter.h"
 #include "sim/extensions/programs/cannot_start.h"
@@ -21,11 +22,13 @@
 #include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/host/images.h"
 #include "sim/extensions/programs/host/place.h"
+#include "sim/replay/commands/debugger.h"
 
 namespace ballast::external {
 namespace {
 
 static_assert(control_descriptor == Child::first_inherited);
+static_assert(inspection_signal == SIGUSR1);
 
 constexpr std::int64_t wall_origin = std::int64_t{first_second} * 1'000'000'000;
 constexpr std::int64_t monotonic_origin = std::int64_t{first_uptime} * 1'000'000'000;
@@ -203,7 +206,7 @@ void Stepper::answer(std::string_view bytes) {
   packet.msg_iov = parts;
   packet.msg_iovlen = std::size(parts);
   sendmsg(control_.get(), &packet, MSG_NOSIGNAL | MSG_DONTWAIT);
-  now_.failed_from = now_.inspect = now_.preview_end = 0;
+  now_.failed_from = now_.preview_end = 0;
 }
 
 void Stepper::count(std::uint64_t work) const {
@@ -317,6 +320,10 @@ void Stepper::await_wait() try {
       answer(question.what == socket_send ? sockets_.take_preview(now_) : bytes);
       continue;
     }
+    if (question.what == control_loaded) {
+      debug_table_ = why_no_host_.empty() ? question.number : 0;
+      if (is_for_debugger_ && Debugger::awaits_program()) Debugger::take_program(debug_target());
+    }
     serve_files(question);
     if (question.what == control_unknown_call) recently_denied_.insert(text_of(question));
     if (question.what == control_unknown_call && unknown_calls_.insert(text_of(question)).second) {
@@ -372,10 +379,52 @@ void Stepper::explain_timeout(ProgramError& error) try {
   return;  // the timeout remains the error
 }
 
-void Stepper::inspect() {
-  if (!why_no_host_.empty()) return;
-  now_.inspect = 1;
-  collect_last_output();
+// A process that has just been forked, or has passed the turn, may not have begun its wait yet.
+std::vector<int> Stepper::waiting_processes() const {
+  constexpr useconds_t pause = 1000;
+  while (child_->processes().activity().is_awake) {
+    throw_if_cancelled();
+    usleep(pause);
+  }
+  return child_->processes().living();
+}
+
+DebugTarget Stepper::debug_target() const {
+  if (debug_table_ == 0) return {{child_->pid()}};
+  const auto script = embedded_files("sim/extensions/programs/host/gdb_threads.py").front().text;
+  return {waiting_processes(), formatted("TABLE = {}\n{}", debug_table_, script)};
+}
+
+InspectedProcess Stepper::inspect(int process, int guest_signal) {
+  InspectedProcess inspected{.real_id = process};
+  output_.clear();
+  sigqueue(process, inspection_signal, {.sival_int = guest_signal});
+  ControlQuestion report = next_question();
+  for (; report.what == control_thread; report = next_question())
+    inspected.threads.push_back({text_of(report), std::string(attached_)});
+  inspected.id = static_cast<std::uint64_t>(report.number);
+  inspected.is_go = report.size != 0;
+  inspected.arguments = attached_;
+  inspected.output = std::exchange(output_, {});
+  return inspected;
+}
+
+// All threads are described first, because a process that prints its stacks may signal others.
+std::vector<ProcessStacks> Stepper::take_stacks() {
+  if (debug_table_ == 0) return {};
+  std::vector<ProcessStacks> all;
+  try {
+    std::vector<InspectedProcess> processes;
+    for (const int each : waiting_processes()) processes.push_back(inspect(each, 0));
+    std::erase_if(processes, [](const InspectedProcess& each) { return each.threads.empty(); });
+    std::ranges::stable_sort(processes, {}, &InspectedProcess::id);
+    for (const InspectedProcess& each : processes)
+      all.push_back(
+          stacks_of(each, [&](int signal) { return inspect(each.real_id, signal).output; }));
+  } catch (const ProgramError& error) {
+    all.push_back({.command = "unknown", .stacks = {}, .remark = error.text()});
+  }
+  return all;
 }
 
 // Lets the program print its stacks, for which Java uses standard output and needs a few sleeps.

@@ -11,6 +11,7 @@
 #include "sim/extensions/programs/host/file_cache.h"
 #include "sim/extensions/programs/host/real_files.h"
 #include "sim/extensions/programs/host/socket_table.h"
+#include "sim/extensions/programs/host/stacks.h"
 #include "sim/extensions/programs/sdk/output.h"
 #include "sim/protocol/host/process.h"
 
@@ -57,8 +58,12 @@ class Stepper {
   bool set_stall(ThreadStall stall);
   // Sends SIGTERM when the program next wakes.
   void terminate() { now_.is_terminated = 1; }
-  // Makes the program write to its log where its threads wait. The program is of no use afterwards.
-  void inspect();
+
+  // See ProgramView.
+  std::vector<ProcessStacks> take_stacks();
+  DebugTarget debug_target() const;
+  // Lets a debugger that awaits a program have this one, before it runs its first instruction.
+  void offer_to_debugger() { is_for_debugger_ = true; }
 
  private:
   void start_host(const Launch& launch, const MachineSetup& setup);
@@ -75,6 +80,8 @@ class Stepper {
   std::string explain_spin(const ControlQuestion& question);
   void explain_timeout(ProgramError& error);
   void collect_last_output();
+  std::vector<int> waiting_processes() const;
+  InspectedProcess inspect(int process, int guest_signal);
 
   FileCache& files_;
   RealFiles& real_files_;
@@ -84,6 +91,8 @@ class Stepper {
   SdkMessages sdk_messages_;
   std::optional<SdkFolder> sdk_folder_;  // This takes their place if there is no host.
   std::optional<Child> child_;
+  long long debug_table_ = 0;  // This is the address of the DebugTable, or 0 without the host.
+  bool is_for_debugger_ = false;
   ControlAnswer now_{};
   std::int64_t last_ticket_ = 0;
   std::int64_t busy_ = 0;  // the nanoseconds that reading has cost; they add to both clocks

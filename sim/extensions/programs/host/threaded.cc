@@ -34,9 +34,6 @@ class ThreadedChannel final : public Channel {
       greet(line);
     } else if (kind == "crash") {
       answer_ = incarnation_->cache();
-    } else if (kind == "inspect") {
-      log_ = incarnation_->inspect();
-      return answer_ = "{}";
     } else {
       if (kind == "boot") boot(event);
       if (!incarnation_->absorbs(event))
@@ -64,6 +61,7 @@ class ThreadedChannel final : public Channel {
   std::vector<SdkMessage> take_sdk_messages() override {
     return incarnation_ ? incarnation_->take_sdk_messages() : std::vector<SdkMessage>();
   }
+  HostedIncarnation* hosted() override { return incarnation_ ? &*incarnation_ : nullptr; }
   std::string_view log() const override { return log_; }
 
  private:

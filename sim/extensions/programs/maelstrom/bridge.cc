@@ -86,7 +86,7 @@ class NodeIncarnation {
   std::vector<std::string> take_read_files() { return program_.take_read_files(); }
   std::vector<external::SdkMessage> take_sdk_messages() { return program_.take_sdk_messages(); }
   std::string take_log() { return program_.take_log(); }
-  std::string inspect() { return program_.inspect(); }
+  external::HostedIncarnation& program() { return program_; }
   std::string cache() { return program_.cache(); }
 
  private:
@@ -245,8 +245,6 @@ class Bridge final : public external::Channel {
     } else if (kind == "crash") {
       log_.clear();
       return answer_ = incarnation_->cache();
-    } else if (kind == "inspect") {
-      log_ = incarnation_->inspect();
     } else {
       if (kind == "boot") incarnation_.emplace(launch_, options_, event);
       incarnation_->handle(event, w.key("effects").begin_array());
@@ -265,6 +263,9 @@ class Bridge final : public external::Channel {
   }
   std::vector<external::SdkMessage> take_sdk_messages() override {
     return incarnation_ ? incarnation_->take_sdk_messages() : std::vector<external::SdkMessage>();
+  }
+  external::HostedIncarnation* hosted() override {
+    return incarnation_ ? &incarnation_->program() : nullptr;
   }
   std::string_view log() const override { return log_; }
 

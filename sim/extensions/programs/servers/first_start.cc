@@ -244,7 +244,35 @@ bool find_executables_of_versions(const Scenario& scenario, NodeGroup& group, Re
   return good;
 }
 
+void set_survived_gaps(NodeGroup& group, const std::set<std::string>& gaps) {
+  settings_of(group.config)->survived_gaps = gaps;
+  for (NodeVariant& variant : group.variants) settings_of(variant.config)->survived_gaps = gaps;
+}
+
 }  // namespace
+
+std::string trial_json(const Scenario& scenario) {
+  std::string json;
+  JsonWriter w(json);
+  w.begin_object();
+  for (const NodeGroup& group : scenario.groups) {
+    const Settings* settings = settings_of(group.config);
+    if (settings == nullptr || settings->survived_gaps.empty()) continue;
+    write_json(w.key(group.name),
+               std::vector(settings->survived_gaps.begin(), settings->survived_gaps.end()));
+  }
+  w.end_object();
+  return json == "{}" ? "" : json;
+}
+
+void recall_trial(Scenario& scenario, const Value& trial) {
+  for (NodeGroup& group : scenario.groups) {
+    if (!group.program) continue;
+    std::set<std::string> gaps;
+    for (const Value& each : get(trial, group.name).children) gaps.insert(each.text);
+    set_survived_gaps(group, gaps);
+  }
+}
 
 // The seed is fixed, so that all runs of a scenario get the same answer.
 std::optional<Duration> await_servers(Scenario& scenario, Reader& r) {
@@ -271,9 +299,7 @@ std::optional<Duration> await_servers(Scenario& scenario, Reader& r) {
     if (!group.program) continue;
     const ProgramReport& report = start.ready_report_of(group.name);
     group.program->digest += digest_of_files(report.executed);
-    settings_of(group.config)->survived_gaps = report.survived_gaps;
-    for (NodeVariant& variant : group.variants)
-      settings_of(variant.config)->survived_gaps = report.survived_gaps;
+    set_survived_gaps(group, report.survived_gaps);
     if (report.uses_udp) group.abilities.add(Ability::datagrams);
   }
   constexpr Duration unit{100'000'000};

@@ -88,6 +88,7 @@ class ServerChannel final : public Channel {
     }
     return messages;
   }
+  HostedIncarnation* hosted() override { return incarnation_ ? &*incarnation_ : nullptr; }
   std::string_view log() const override { return {}; }
 
  private:

@@ -467,9 +467,8 @@ for event in map(json.loads, sys.stdin):
 
     def test_a_deadlock_shows_where_each_thread_waits(self):
         self.play(counter("deadlocked"), 1, "liveness", check=["liveness"])
-        require_note(self.summary(), "thread_waits_logged")
-        self.assertRegex(self.log(), r" \d+ .* futex")
-        self.assertRegex(self.log(), r"line \d+ in deadlocked")
+        self.assertRegex((self.folder / "out/violation.md").read_text(),
+                         r"deadlocked \(counter.py:\d+\)")
 
 
 @pytest.mark.long

@@ -247,7 +247,12 @@ __asm__(
     "  syscall\n");
 extern const char return_from_signal[];
 
-static void handle(int signal, void (*handler)(int, siginfo_t*, ucontext_t*)) {
+void return_into(ucontext_t* context) {
+  __asm__ volatile("mov %0, %%rsp; jmp return_from_signal" : : "r"(context) : "memory");
+  __builtin_unreachable();
+}
+
+void handle(int signal, void (*handler)(int, siginfo_t*, ucontext_t*)) {
   enum { has_restorer = 0x04000000 };
   const uint64_t timers = 1L << (SIGXCPU - 1) | 1L << (SIGVTALRM - 1);
   const Action action = {(long)handler, SA_SIGINFO | SA_ONSTACK | SA_RESTART | has_restorer,
@@ -282,6 +287,7 @@ void trap_system_calls(void) {
   handle(SIGSYS, on_call);
   handle(SIGXCPU, on_timeout);
   handle(SIGVTALRM, on_tick);
+  handle(inspection_signal, on_inspection);
   static const int faults[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP};
   for (int i = 0; i < COUNT(faults); ++i) handle(faults[i], on_fault);
   KERNEL(rt_sigaction, SIGPIPE, &(Action){.handler = (long)SIG_IGN}, 0, sizeof(uint64_t));

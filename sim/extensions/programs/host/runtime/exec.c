@@ -170,7 +170,8 @@ __attribute__((used)) void start_host(long* stack) {
   // The kernel would write a core dump among the machine's files.
   KERNEL(setrlimit, RLIMIT_CORE, &(struct rlimit){0});
   start_python();
-  ask((struct ControlQuestion){.what = control_loaded});
+  start_debugging();
+  ask((struct ControlQuestion){.what = control_loaded, .number = (long)&debug_table});
   start_memory();
   start_loader(end + 1);
   start_clocks();

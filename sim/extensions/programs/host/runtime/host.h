@@ -207,6 +207,8 @@ void await_turn(Nanoseconds deadline, long busy_calls);
 // did.
 bool preempt_process(void);
 bool has_forked(void);
+// From now on, no process of the node passes the turn.
+void forget_other_processes(void);
 // Whether another process could go on now.
 bool is_other_process_due(void);
 // Takes a status as wait() gives it. Returns if the caller must end the whole program with the
@@ -285,10 +287,32 @@ void watch_for_spins(void);
 // Begins and ends the single steps that look for a spin.
 void follow_thread(ucontext_t* context);
 void stop_following(ucontext_t* context);
+// These three are the parts of that work, for follow_unseen(). The second takes the state after a
+// step, and returns whether the thread spins and must pause here.
+void begin_following(ucontext_t* context);
+bool follow_step(ucontext_t* context);
+bool is_following(void);
 // The current thread makes a system call.
 void note_progress(ucontext_t* context);
 void on_tick(int signal, siginfo_t* info, ucontext_t* context);
 void on_step(ucontext_t* context);
+
+// --- inspection.c and debugging.c ----------------------------------------------------------------
+
+// Serves inspection_signal.
+void on_inspection(int signal, siginfo_t* info, ucontext_t* context);
+// Whether the guest only runs to print its stacks. Its questions then go to answer_during_dump().
+extern bool is_dumping;
+void answer_during_dump(struct ControlQuestion question);
+_Noreturn void end_dump(void);
+
+extern volatile struct DebugTable debug_table;
+void start_debugging(void);
+// See DebugTable::code_mapped and DebugTable::failing.
+void tell_gdb_of_code(long is_new_program);
+void tell_gdb_of_failure(void);
+// Makes all the single steps that look for a spin, hidden from gdb. Returns whether there is one.
+bool follow_unseen(ucontext_t* context);
 
 // --- memory.c, machine.c and loader.c ------------------------------------------------------------
 
@@ -604,7 +628,11 @@ long open_command_output(int number);
 
 // --- calls.c -------------------------------------------------------------------------------------
 
-extern ucontext_t* call_context;  // of the call that is being handled
+extern ucontext_t* call_context;  // of the call or the spin that is being handled
+// Installs one of the host's own signal handlers.
+void handle(int signal, void (*handler)(int, siginfo_t*, ucontext_t*));
+// Ends the handler that got this context, and all that it has called or that has interrupted it.
+_Noreturn void return_into(ucontext_t* context);
 void trap_system_calls(void);
 // Runs the current thread's call from its registers.
 long perform_call(void);

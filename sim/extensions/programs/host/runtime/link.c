@@ -45,7 +45,9 @@ const char* ask_with(struct ControlQuestion question, struct iovec first, struct
   const struct iovec answer[] = {{&simulator, sizeof simulator},
                                  {shared.readiness, sizeof shared.readiness}};
   flush_output();
-  if (KERNEL(writev, control_descriptor, parts, COUNT(parts)) < 0 ||
+  if (is_dumping) {
+    answer_during_dump(question);
+  } else if (KERNEL(writev, control_descriptor, parts, COUNT(parts)) < 0 ||
       KERNEL(readv, control_descriptor, answer, COUNT(answer)) < (long)sizeof simulator) {
     KERNEL(exit_group, 0);  // the simulator is gone
   }

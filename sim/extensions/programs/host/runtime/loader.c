@@ -158,5 +158,6 @@ long load_program(const char* path, char** arguments, char** environment) {
     push(auxiliary[i][0]);
     push(auxiliary[i][1]);
   }
+  tell_gdb_of_code(true);
   return interpreter.entry != 0 ? interpreter.entry : program.entry;
 }

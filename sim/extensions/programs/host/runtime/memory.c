@@ -93,6 +93,7 @@ static void note_mappings_in(long address, long size) {
 long do_mmap(long address, long size, int rights, int flags, int file, long offset) {
   if (flags & MAP_HUGETLB) return -ENOMEM;  // Only some real machines have huge pages to give.
   const long start = place_mapping(address, size, rights, flags, file, offset);
+  if ((rights & PROT_EXEC) && (flags & MAP_ANONYMOUS) == 0) tell_gdb_of_code(false);
   if (start < 0 || (flags & (MAP_SHARED | MAP_ANONYMOUS)) != MAP_SHARED || !is_private_file(file))
     return start;
   if ((rights & PROT_WRITE) || read_only_count == COUNT(read_only)) {

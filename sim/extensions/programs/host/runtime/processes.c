@@ -188,6 +188,14 @@ void await_turn(Nanoseconds deadline, long busy_calls) {
 
 bool has_forked(void) { return family.forks > 0; }
 
+void forget_other_processes(void) {
+  family.forks = 0;
+  for (Process* each = first; each < first + family.count; ++each) {
+    each->deadline = never;
+    each->watches = false;
+  }
+}
+
 bool is_other_process_due(void) {
   for (const Process* each = first; each < first + family.count; ++each) {
     if (each != self && each->is_alive && each->deadline <= now) return true;

@@ -172,30 +172,12 @@ static void follow_stall(void) {
   for (Thread* each = threads; each < threads + thread_count; ++each) each->is_stalled = false;
 }
 
-// Go and Java print their stacks on SIGQUIT, and Python on SIGABRT.
-static void inspect(void) {
-  for (Thread* each = threads; each < threads + thread_count; ++each) {
-    if (each->state == unused) continue;
-    Text line = {0};
-    describe_thread(each, &line);
-    append(&line, "\n");
-    KERNEL(write, 2, line.chars, line.size);
-    each->is_stalled = false;
-  }
-  if (has_handler(SIGQUIT)) {
-    send_signal(NULL, SIGQUIT);
-  } else if (has_handler(SIGABRT)) {
-    send_signal(NULL, SIGABRT);
-  }
-}
-
 // Takes in what has happened while the simulator or another process had the turn.
 static void catch_up(void) {
   CLOCK_PAGE->wall_offset = simulator.wall - simulator.monotonic;
   has_changed = true;
   follow_disk();
   follow_stall();
-  if (simulator.inspect) inspect();
 }
 
 static void await_simulator(Nanoseconds deadline) {

@@ -39,6 +39,8 @@ static bool is_ignored(int signal) {
 }
 
 void die(int status) {
+  if (is_dumping) end_dump();
+  if (status != 0) tell_gdb_of_failure();
   flush_output();
   flush_deferred_calls();
   status = end_process(status);

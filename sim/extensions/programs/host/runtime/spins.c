@@ -12,6 +12,7 @@ static const Nanoseconds first_pause = 1000, longest_pause = 16000000, longest_s
 static long quiet_ticks;  // since the last system call
 static struct {
   bool is_on;
+  bool is_wanted;  // See follow_thread().
   int steps, period;  // the period is 0 until the first state has returned
   uint64_t digests[longest_loop];
   uint64_t least;
@@ -23,12 +24,21 @@ void watch_for_spins(void) {
   KERNEL(setitimer, ITIMER_VIRTUAL, (&(struct itimerval){tick, tick}), 0);
 }
 
-void follow_thread(ucontext_t* context) {
+void begin_following(ucontext_t* context) {
   context->uc_mcontext.gregs[REG_EFL] |= trap_flag;
   trace.is_on = true;
   trace.steps = -1;  // the instruction before the first step is not known
   trace.period = 0;
   trace.least = UINT64_MAX;
+}
+
+bool is_following(void) { return trace.is_on; }
+
+// Under gdb, on_tick() does the work. Its signal stays blocked until the present handler returns.
+void follow_thread(ucontext_t* context) {
+  if (!debug_table.is_attached) return begin_following(context);
+  trace.is_wanted = true;
+  KERNEL(kill, KERNEL(getpid, 0), SIGVTALRM);
 }
 
 void stop_following(ucontext_t* context) {
@@ -41,13 +51,6 @@ void note_progress(ucontext_t* context) {
   context->uc_mcontext.gregs[REG_R11] &= ~trap_flag;  // the instruction syscall has copied it
   quiet_ticks = 0;
   current->spun = current->pause = 0;
-}
-
-// A long computation is followed ever more rarely.
-void on_tick(int signal, siginfo_t* info, ucontext_t* context) {
-  ++quiet_ticks;
-  const bool is_due = quiet_ticks > 1 && (quiet_ticks & (quiet_ticks - 1)) == 0;
-  if (is_due && !trace.is_on) follow_thread(context);
 }
 
 static uint64_t mixed(uint64_t digest, const void* from, const void* to) {
@@ -113,27 +116,44 @@ static void pause_spin(ucontext_t* context) {
   if (current->pause > longest_pause) current->pause = longest_pause;
   if (!is_held_up()) current->spun += current->pause;
   memcpy(current->registers, context->uc_mcontext.gregs, sizeof current->registers);
+  call_context = context;
   wait_until(spinning, now + current->pause, 0);
   resume(context, schedule());
 }
 
-void on_step(ucontext_t* context) {
-  if (!trace.is_on) return stop_following(context);  // the guest has restored the flag
+bool follow_step(ucontext_t* context) {
   const uint64_t digest = trace.steps < 0 ? 0 : digest_of(&context->uc_mcontext);
   trace.changed = word_to_change(context->uc_mcontext.gregs);
   if (trace.steps < 0) {
     trace.steps = 0;
-    return;
+    return false;
   }
   if (trace.period == 0 && trace.steps > 0 && digest == trace.digests[0])
     trace.period = trace.steps;
-  if (trace.period == 0) {
-    if (trace.steps == longest_loop) return stop_following(context);
+  if (trace.period == 0 && trace.steps < longest_loop) {
     if (digest < trace.least) trace.least = digest;
     trace.digests[trace.steps++] = digest;
-  } else if (digest != trace.digests[trace.steps++ % trace.period]) {
-    stop_following(context);
-  } else if (trace.steps > 2 * trace.period && digest == trace.least) {
-    pause_spin(context);
+    return false;
   }
+  if (trace.period != 0 && digest == trace.digests[trace.steps++ % trace.period])
+    return trace.steps > 2 * trace.period && digest == trace.least;
+  stop_following(context);
+  return false;
+}
+
+void on_step(ucontext_t* context) {
+  if (!trace.is_on) return stop_following(context);  // the guest has restored the flag
+  if (follow_step(context)) pause_spin(context);
+}
+
+// A long computation is followed ever more rarely.
+void on_tick(int signal, siginfo_t* info, ucontext_t* context) {
+  if (trace.is_wanted) {
+    trace.is_wanted = false;
+    if (follow_unseen(context)) pause_spin(context);
+    return;
+  }
+  ++quiet_ticks;
+  const bool is_due = quiet_ticks > 1 && (quiet_ticks & (quiet_ticks - 1)) == 0;
+  if (is_due && !trace.is_on) follow_thread(context);
 }

@@ -55,10 +55,7 @@ void describe_thread(const Thread* thread, Text* text) {
   if (thread->state == spinning) return append(text, " spins");
   append(text, thread->is_stalled ? " is stalled after " : " waits in ");
   append(text, name_of_call(thread->call));
-  if (thread->is_stalled || thread->deadline == never) return;
-  append(text, " for ");
-  append_number(text, thread->deadline > now ? (thread->deadline - now) / millisecond : 0);
-  append(text, " ms more");
+  if (!thread->is_stalled && thread->deadline != never) append(text, " with a timeout");
 }
 
 long do_clone(long flags, long stack, int* parent_id, int* child_id, uint64_t thread_pointer) {
