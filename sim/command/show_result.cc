@@ -17,18 +17,6 @@ std::string label_column(std::string_view label) {
   return text;
 }
 
-// A label that repeats is shown once.
-std::string details_text(const std::vector<ResultLine>& lines) {
-  std::string text;
-  std::string_view before;
-  for (const auto& [label, line, is_verbatim] : lines) {
-    if (line.empty()) continue;
-    const std::string shown = std::exchange(before, label) == label ? "" : label;
-    text += is_verbatim ? labelled(shown, line) : wrap(label_column(shown), line, text_column);
-  }
-  return text;
-}
-
 std::string table_text(const ResultTable& table, const Painter& paint) {
   const auto rows = table.texts();
   if (rows.empty() || !table.page_title.empty()) return {};
@@ -82,6 +70,17 @@ std::string remarks_text(std::string_view label, std::vector<std::string> remark
 
 std::string labelled(std::string_view label, const std::string& text) {
   return formatted("{}{}\n", label_column(label), text);
+}
+
+std::string details_text(const std::vector<ResultLine>& lines) {
+  std::string text;
+  std::string_view before;
+  for (const auto& [label, line, is_verbatim] : lines) {
+    if (line.empty()) continue;
+    const std::string shown = std::exchange(before, label) == label ? "" : label;
+    text += is_verbatim ? labelled(shown, line) : wrap(label_column(shown), line, text_column);
+  }
+  return text;
 }
 
 std::string wrapped(std::string_view sentence) { return wrap("  ", sentence, 4); }

@@ -27,5 +27,7 @@ void show_notes_before_error(const std::vector<Note>& notes);
 std::string wrapped(std::string_view sentence);
 // Formats one line of a summary: an indented label, and the text in a fixed column.
 std::string labelled(std::string_view label, const std::string& text);
+// Formats such lines, and wraps them. A label that repeats is shown once.
+std::string details_text(const std::vector<ResultLine>& lines);
 
 }  // namespace ballast

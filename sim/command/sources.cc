@@ -51,7 +51,7 @@ NamedRun find_run(const std::string& path, const Arguments& arguments,
   std::optional<Value> value = parse_json(sources.texts[0].text, sources.texts[0].name, problems);
   if (!value || !problems.empty()) throw problems.to_error();
   if (sources.texts.size() == 2 || value->find("scenario") != nullptr) {
-    run.repro = read_sources(sources, problems, arguments.text("--program"));
+    run.repro = read_sources(sources, problems, {arguments.text("--program")});
     if (!run.repro) throw problems.to_error();
     run.scenario = run.repro->scenario;
     // A changed scenario is no longer the recorded one.

@@ -27,6 +27,8 @@ void write_program_identity(JsonWriter& w, const Scenario& scenario, const RunOu
   if (digest.empty()) return;
   const ProgramFiles files = program_files_of(outcome);
   w.member("program_digest", digest);
+  if (const std::string trial = programs().trial_json(scenario); !trial.empty())
+    w.key("trial_start").raw(trial);
   // An interpreter reads hundreds of files, so they all go on one line.
   w.key("program_files").raw(to_json(std::vector(files.begin(), files.end())));
 }

@@ -114,6 +114,29 @@ std::string record_json(const Scenario& scenario, const RunOutcome& outcome,
   return out + "\n";
 }
 
+// A check of the nodes' states knows only the event after which it has looked.
+EventId step_of(const Violation& violation) {
+  if (violation.step) return violation.step;
+  return std::ranges::count(violation.witnesses, violation.event) > 0 ? violation.event : EventId{};
+}
+
+// Completes a record with its scenario. `outcome` is the document that read_outcome() has read.
+std::optional<Repro> with_scenario(Repro record, const Value& scenario, const Value& outcome,
+                                   const std::string& file, Problems& problems,
+                                   const ProgramChoices& choices) {
+  const Value nothing;
+  const Value* trial = outcome.find("trial_start");
+  if (trial == nullptr) trial = &nothing;
+  std::optional<Scenario> read = read_recorded(scenario, file, problems, choices.command,
+                                               choices.tries_servers ? nullptr : trial);
+  if (!read) return std::nullopt;
+  record.scenario = std::move(*read);
+  // The recorded digest also covers the files that the trial has run.
+  if (!choices.tries_servers && !record.scenario.all_have(Ability::instant_start))
+    record.program_digest = programs_digest(record.scenario);
+  return record;
+}
+
 }  // namespace
 
 std::string repro_json(const Scenario& scenario, const RunOutcome& outcome) {
@@ -124,7 +147,7 @@ std::string repro_json(const Scenario& scenario, const RunOutcome& outcome) {
     if (!first.promise.empty()) w.member("promise", first.promise);
     w.member("sentence", std::string_view(Names(scenario).of(first.sentence)));
     w.member("event", first.event.value).member("time", first.at.ns);
-    w.member("seed", scenario.seed);
+    w.member("step", step_of(first).value).member("seed", scenario.seed);
     w.member("failure_id", std::string_view(failure_id(cause_of(scenario, outcome))));
   });
 }
@@ -143,22 +166,26 @@ std::string fixed_command(const std::string& path, std::string_view corpus) {
          shell_quoted(std::string(corpus));
 }
 
+std::string inspect_command(const std::string& path) {
+  return own_command("replay") + shell_quoted(path) + " --until violation";
+}
+
 std::optional<Scenario> read_recorded(Value scenario, const std::string& file, Problems& problems,
-                                      const std::string& program) {
+                                      const std::string& program, const Value* earlier_trial) {
   replace_program(scenario, program, problems);
   programs().locate(scenario, file, problems);
-  return problems.empty() ? read_scenario(scenario, problems, file) : std::nullopt;
+  return problems.empty() ? read_scenario(scenario, problems, file, earlier_trial) : std::nullopt;
 }
 
 std::optional<Repro> read_repro(const NamedText& repro, Problems& problems,
-                                const std::string& program) {
+                                const ProgramChoices& choices) {
   const std::optional<Value> value = parse_json(repro.text, repro.name, problems);
   if (!value || !problems.empty()) return std::nullopt;
-  return read_repro(*value, repro.name, problems, program);
+  return read_repro(*value, repro.name, problems, choices);
 }
 
 std::optional<Repro> read_repro(const Value& repro, const std::string& file, Problems& problems,
-                                const std::string& program) {
+                                const ProgramChoices& choices) {
   Document document(repro, problems);
   Repro out;
   read_outcome(document, out);
@@ -167,17 +194,17 @@ std::optional<Repro> read_repro(const Value& repro, const std::string& file, Pro
   if (document.has("code")) out.code = document.text("code");
   if (document.has("promise")) out.promise = document.text("promise");
   if (document.has("sentence")) out.sentence = document.text("sentence");
+  if (document.has("time"))
+    out.violated_at = Time{static_cast<std::int64_t>(document.number("time"))};
+  if (document.has("step")) out.step = {document.number("step")};
   out.schema = document.number("fingerprint_schema");
   const Value* inner = document.member("scenario", Value::Kind::object);
   if (!document.good()) return std::nullopt;
-  std::optional<Scenario> scenario = read_recorded(*inner, file, problems, program);
-  if (!scenario) return std::nullopt;
-  out.scenario = std::move(*scenario);
-  return out;
+  return with_scenario(std::move(out), *inner, repro, file, problems, choices);
 }
 
 std::optional<Repro> read_result(const NamedText& scenario, const NamedText& summary,
-                                 Problems& problems, const std::string& program) {
+                                 Problems& problems, const ProgramChoices& choices) {
   const std::optional<Value> resolved = parse_json(scenario.text, scenario.name, problems);
   const std::optional<Value> came_of_it = parse_json(summary.text, summary.name, problems);
   if (!resolved || !came_of_it || !problems.empty()) return std::nullopt;
@@ -190,10 +217,7 @@ std::optional<Repro> read_result(const NamedText& scenario, const NamedText& sum
     const Value* property = violations->children.front().find("property");
     if (property != nullptr) out.property = property->text;
   }
-  std::optional<Scenario> read = read_recorded(*resolved, scenario.name, problems, program);
-  if (!read) return std::nullopt;
-  out.scenario = std::move(*read);
-  return out;
+  return with_scenario(std::move(out), *resolved, *came_of_it, scenario.name, problems, choices);
 }
 
 Sources find_sources(const std::string& path) {
@@ -223,10 +247,10 @@ Sources find_sources(const std::string& path) {
 }
 
 std::optional<Repro> read_sources(const Sources& sources, Problems& problems,
-                                  const std::string& program) {
+                                  const ProgramChoices& choices) {
   return sources.texts.size() == 1
-             ? read_repro(sources.texts[0], problems, program)
-             : read_result(sources.texts[0], sources.texts[1], problems, program);
+             ? read_repro(sources.texts[0], problems, choices)
+             : read_result(sources.texts[0], sources.texts[1], problems, choices);
 }
 
 Comparison compare(const Repro& expected, const RunOutcome& outcome) {
@@ -240,22 +264,20 @@ Comparison compare(const Repro& expected, const RunOutcome& outcome) {
   if (result.same_fingerprint) return result;
   // Another library makes it another program only if the run differs.
   result.same_program &= result.changed_files.empty();
-  // Both intervals are powers of two: the hashes that both runs took are those of the longer one.
-  const PrefixHashes& a = expected.prefixes;
-  const PrefixHashes& b = outcome.prefixes;
+  const CommonPrefix common = common_prefix(expected.prefixes, outcome.prefixes);
+  result.diverged_after = common.same_until;
+  result.diverged_before = common.differs_at.value_or(outcome.counters.events);
+  return result;
+}
+
+// Both intervals are powers of two: the hashes that both runs took are those of the longer one.
+CommonPrefix common_prefix(const PrefixHashes& a, const PrefixHashes& b) {
   const std::uint64_t interval = std::max(a.interval, b.interval);
   for (std::uint64_t events = interval;; events += interval) {
     const std::size_t i = static_cast<std::size_t>(events / a.interval) - 1;
     const std::size_t j = static_cast<std::size_t>(events / b.interval) - 1;
-    if (i >= a.hashes.size() || j >= b.hashes.size()) {
-      result.diverged_before = outcome.counters.events;
-      return result;
-    }
-    if (a.hashes[i] != b.hashes[j]) {
-      result.diverged_before = events;
-      return result;
-    }
-    result.diverged_after = events;
+    if (i >= a.hashes.size() || j >= b.hashes.size()) return {events - interval, std::nullopt};
+    if (a.hashes[i] != b.hashes[j]) return {events - interval, events};
   }
 }
 

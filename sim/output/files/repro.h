@@ -29,6 +29,10 @@ struct Repro {
   std::string code = {};            // See Violation::code. Older files have none.
   ProgramFiles program_files = {};
   std::string promise = {};  // See Violation::promise.
+  // The time of the violation, and the event of the step that has led to it. The step is 0 if no
+  // single one has, as for a missed deadline or a history. An entry of a corpus has neither.
+  std::optional<Time> violated_at = {};
+  EventId step = {};
 };
 
 // repro.json of a run that was violated.
@@ -42,21 +46,33 @@ constexpr std::string_view usual_corpus = "tests/corpus";
 // The command that confirms the fix of the failure at `path`, and keeps it in the corpus.
 std::string fixed_command(const std::string& path, std::string_view corpus = usual_corpus);
 
+// The command that stops a replay of the failure at `path` just before its violation.
+std::string inspect_command(const std::string& path);
+
+// How to read the programs of a recorded run.
+struct ProgramChoices {
+  std::string command = {};  // This is the value of --program.
+  // Whether real servers get their trial start. If not, the record stands in for it, and only the
+  // run itself can show that a server has changed.
+  bool tries_servers = true;
+};
+
 // Reads repro.json, or scenario.resolved.json and summary.json of any run. If a run did not write
-// them, returns nothing and adds the reasons to the problems. `program` is the value of --program.
+// them, returns nothing and adds the reasons to the problems.
 struct NamedText {
   std::string name;
   std::string text;
 };
 std::optional<Repro> read_repro(const NamedText& repro, Problems& problems,
-                                const std::string& program = {});
+                                const ProgramChoices& choices = {});
 std::optional<Repro> read_repro(const Value& repro, const std::string& file, Problems& problems,
-                                const std::string& program = {});
+                                const ProgramChoices& choices = {});
 std::optional<Repro> read_result(const NamedText& scenario, const NamedText& summary,
-                                 Problems& problems, const std::string& program = {});
+                                 Problems& problems, const ProgramChoices& choices = {});
 // Reads only the scenario of such a file.
 std::optional<Scenario> read_recorded(Value scenario, const std::string& file, Problems& problems,
-                                      const std::string& program);
+                                      const std::string& program,
+                                      const Value* earlier_trial = nullptr);
 
 // The files that define a run and its expected outcome: repro.json, or scenario.resolved.json and
 // summary.json.
@@ -68,7 +84,7 @@ struct Sources {
 Sources find_sources(const std::string& path);
 // REQUIRES that there was no error.
 std::optional<Repro> read_sources(const Sources& sources, Problems& problems,
-                                  const std::string& program);
+                                  const ProgramChoices& choices);
 
 // The comparison of a replay with its expected result.
 struct Comparison {
@@ -81,5 +97,13 @@ struct Comparison {
   std::uint64_t diverged_before = 0;
 };
 Comparison compare(const Repro& expected, const RunOutcome& outcome);
+
+// Two runs are the same up to the first of these events. The second is the first at which their
+// hashes differ, if any does.
+struct CommonPrefix {
+  std::uint64_t same_until = 0;
+  std::optional<std::uint64_t> differs_at;
+};
+CommonPrefix common_prefix(const PrefixHashes& a, const PrefixHashes& b);
 
 }  // namespace ballast

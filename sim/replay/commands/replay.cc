@@ -11,6 +11,7 @@
 #include "sim/output/files/output.h"
 #include "sim/output/files/version.h"
 #include "sim/replay/commands/commands.h"
+#include "sim/replay/commands/until.h"
 #include "sim/replay/evidence.h"
 #include "sim/replay/fix.h"
 #include "sim/scenario/json.h"
@@ -285,9 +286,47 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
   return show_result(result, arguments, exit_code(*result.verdict));
 }
 
-ExitCode execute_replay(const Arguments& arguments) {
-  const std::string path = follow_to_earlier(arguments.text("PATH"), arguments.has("--fixed"));
+// `teller` has watched the run, or is null.
+ExitCode show_comparison(const Repro& repro, const RunOutcome& outcome, const std::string& path,
+                         const Arguments& arguments, const StoryBuilder* teller) {
   const Painter paint = painter_of(arguments);
+  const Comparison compared = compare(repro, outcome);
+  std::error_code ignored;
+  std::vector<Altered> altered;
+  Result result{.title = repro.scenario.name};
+  // If the fingerprints differ, comparing the files adds nothing. It also takes further passes.
+  if (compared.same_fingerprint && compared.same_program && !arguments.has("--program") &&
+      !arguments.has("--gdb") && std::filesystem::is_directory(path, ignored)) {
+    altered = find_altered(path);
+    if (std::erase_if(altered, [](const Altered& each) { return each.line == 0; }) > 0)
+      result.notes.push_back(
+          {"old_trace_format", "trace.jsonl has an older format, so it was not compared"});
+  }
+  add_notes_on_files(repro, outcome, compared, result);
+  result.data = comparison_row(repro, outcome, compared, altered);
+  // The text has this sentence in its listing, because only a verdict gives a headline a color.
+  const std::string headline = sentence(repro, outcome, compared);
+  result.data.emplace_back("headline", headline);
+  result.listing = paint(compared.same_fingerprint ? Color::green : Color::red, headline) + "\n";
+  for (const Altered& each : altered) result.listing += paint(Color::red, sentence(each)) + "\n";
+  result.listing += verdict_line(repro.scenario, outcome, paint);
+  if (teller != nullptr && outcome.verdict == Verdict::violated) {
+    for (const std::string& each : in_short(teller->tell(outcome)))
+      result.explanation.push_back({"", each});
+  } else if (teller != nullptr) {
+    result.next.push_back({"when fixed", fixed_command(path) + consent_arguments(arguments)});
+  }
+  if (show_result(result, arguments) != ExitCode::held) return ExitCode::io_error;
+  if (!compared.same_fingerprint && compared.same_program && !arguments.has("--gdb"))
+    complain(programs().why_not_deterministic(repro.scenario));
+  return compared.same_fingerprint && altered.empty() ? ExitCode::held : ExitCode::diverged;
+}
+
+ExitCode execute_replay(const Arguments& arguments) {
+  const bool stops = asks_for_stop(arguments);
+  const bool needs_failure = arguments.has("--fixed") || arguments.text("--until") == "violation";
+  const std::string path = follow_to_earlier(arguments.text("PATH"), needs_failure);
+  painter_of(arguments);  // This refuses a wrong --color before the run.
   if (arguments.has("--keep") && !arguments.has("--fixed")) {
     throw UsageError{ErrorCode::missing_argument,
                      "--keep goes with --fixed, as in --fixed --keep tests/corpus"};
@@ -298,46 +337,26 @@ ExitCode execute_replay(const Arguments& arguments) {
   if (!sources.error.empty()) {
     throw input_error(ErrorCode::cannot_read, sources.error, ExitCode::no_input, "ballast replay");
   }
+  std::optional<Debugger> debugger;
+  if (arguments.has("--gdb")) debugger.emplace();
   Problems problems;
-  const std::optional<Repro> repro = read_sources(sources, problems, arguments.text("--program"));
+  const std::optional<Repro> repro =
+      read_sources(sources, problems, {arguments.text("--program"), /*tries_servers=*/!stops});
   if (!repro) throw problems.to_error();
   if (arguments.has("--fixed")) return confirm_fix(*repro, path, arguments);
   set_replay_command(arguments.command_line().c_str());
-  StoryBuilder teller(repro->scenario);
-  const bool violated = repro->verdict == Verdict::violated;
+  if (stops) {
+    const auto [code, outcome] =
+        replay_until(*repro, path, arguments, debugger ? &*debugger : nullptr);
+    set_replay_command(nullptr);
+    return outcome ? show_comparison(*repro, *outcome, path, arguments, nullptr) : code;
+  }
+  StoryBuilder builder(repro->scenario);
+  StoryBuilder* const teller = repro->verdict == Verdict::violated ? &builder : nullptr;
   const RunOutcome outcome =
-      run(repro->scenario, demands_of(repro->scenario), {.recorder = violated ? &teller : nullptr});
+      run(repro->scenario, demands_of(repro->scenario), {.recorder = teller});
   set_replay_command(nullptr);
-  const Comparison compared = compare(*repro, outcome);
-  // If the fingerprints differ, comparing the files adds nothing.
-  std::error_code ignored;
-  std::vector<Altered> altered;
-  Result result{.title = repro->scenario.name};
-  if (compared.same_fingerprint && compared.same_program && !arguments.has("--program") &&
-      std::filesystem::is_directory(path, ignored)) {
-    altered = find_altered(path);
-    if (std::erase_if(altered, [](const Altered& each) { return each.line == 0; }) > 0)
-      result.notes.push_back(
-          {"old_trace_format", "trace.jsonl has an older format, so it was not compared"});
-  }
-  add_notes_on_files(*repro, outcome, compared, result);
-  result.data = comparison_row(*repro, outcome, compared, altered);
-  // The text has this sentence in its listing, because only a verdict gives a headline a color.
-  const std::string headline = sentence(*repro, outcome, compared);
-  result.data.emplace_back("headline", headline);
-  result.listing = paint(compared.same_fingerprint ? Color::green : Color::red, headline) + "\n";
-  for (const Altered& each : altered) result.listing += paint(Color::red, sentence(each)) + "\n";
-  result.listing += verdict_line(repro->scenario, outcome, paint);
-  if (violated && outcome.verdict == Verdict::violated) {
-    for (const std::string& each : in_short(teller.tell(outcome)))
-      result.explanation.push_back({"", each});
-  } else if (violated) {
-    result.next.push_back({"when fixed", fixed_command(path) + consent_arguments(arguments)});
-  }
-  if (show_result(result, arguments) != ExitCode::held) return ExitCode::io_error;
-  if (!compared.same_fingerprint && compared.same_program)
-    complain(programs().why_not_deterministic(repro->scenario));
-  return compared.same_fingerprint && altered.empty() ? ExitCode::held : ExitCode::diverged;
+  return show_comparison(*repro, outcome, path, arguments, teller);
 }
 
 }  // namespace
@@ -345,14 +364,21 @@ ExitCode execute_replay(const Arguments& arguments) {
 CommandSpec replay_spec() {
   return {
       "replay",
-      "Repeat a recorded run and compare it, bit for bit",
+      "Repeat a recorded run bit for bit, or stop it and look inside",
       "Examples:\n"
       "  ballast replay results/raft_leader_crash/seed-7\n"
       "  ballast replay repro.json\n"
+      "  ballast replay repro.json --until 1.5s --node n2\n"
+      "  ballast replay repro.json --until violation --gdb\n"
       "  ballast replay repro.json --fixed --keep tests/corpus\n\n"
       "Exit code 4 if the run differs, or if its trace or its history was altered.\n"
       "With --fixed: 0 if the failure is gone, 1 if not, 2 if the run is inconclusive.",
       {{"PATH", "", "The directory of a run, or a repro.json", Occurs::once},
+       {"--until", "WHEN", "Stop after a time (1.5s), or before an event (1204) or the violation"},
+       {"--node", "NODE", "There, show this node's state, timers, connections and unsynced data"},
+       {"--files", "DIR", "There, copy the nodes' files, both live and as far as they are synced"},
+       {"--stacks", "", "There, show where each thread of the programs and servers waits"},
+       {"--gdb", "", "There, hand over to gdb; afterwards the run goes on"},
        {"--fixed", "", "Confirm that the present code no longer shows the failure"},
        {"--keep", "DIR", "With --fixed: add the run to this corpus, as a regression test"},
        {"--servers", "SCENARIO", "With --fixed: run the real servers as this file configures them"},

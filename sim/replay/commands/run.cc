@@ -97,6 +97,7 @@ Result run_result(const Arguments& arguments, const Scenario& scenario, const Re
       {"results", visible(results)},
       {"page", visible(results) + "/report.html"},
       {"replay", own_command("replay") + shell_quoted(results) + consent},
+      {"inspect", story == nullptr ? "" : inspect_command(results) + consent},
       {"when fixed",
        story == nullptr || is_meant_to_fail(scenario) ? "" : fixed_command(results) + consent},
       {"plot", recorded.outcome.operations.ok == 0 ? "" : plot_command(results)}};

@@ -127,6 +127,7 @@ Result shrink_result(const ShrinkResult& shrunk, const std::string& id,
       {"story", path_stem + ".md"},
       {"page", path_stem + ".html"},
       {"replay", own_command("replay") + shell_quoted(repro) + consent_flags},
+      {"inspect", inspect_command(repro) + consent_flags},
       {"when fixed", shrunk.scenario.expect ? "" : fixed_command(repro) + consent_flags}};
   result.data = {{"id", id},
                  {"property", property},

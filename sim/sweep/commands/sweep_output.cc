@@ -139,6 +139,7 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
       add_verbatim_line("log: " + visible(log));
     add_verbatim_line(own_command("replay") + shell_quoted(folder) + consent_flags);
     if (plan.expect_violation || cell.expect == Verdict::violated) continue;
+    add_verbatim_line("inspect: " + inspect_command(folder) + consent_flags);
     add_verbatim_line(formatted(
         "when fixed: {}{}", fixed_command(folder, plan.corpus.empty() ? usual_corpus : plan.corpus),
         consent_flags));

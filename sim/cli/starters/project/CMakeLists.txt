@@ -10,6 +10,8 @@ else()
 endif()
 
 ballast_add_simulator(mynode_sim mynode.cc)
+# With this, `replay --gdb` finds your handlers and shows their lines.
+target_compile_options(mynode_sim PRIVATE -g)
 
 # Each seed draws its own crashes, partitions, slow disks and clock errors.
 # The sweep first replays the failures that you have kept in tests/corpus of this folder.

@@ -1,17 +1,21 @@
 """The real servers of the starters inside Ballast."""
+import base64
 import json
 import os
 import pathlib
 import re
 import shlex
 import shutil
+import socket
 import subprocess
+import urllib.request
 
 import pytest
 
 import simulator
 from notes import require_finding
 from python_server import ServerCase
+from stranger import Stranger
 
 pytestmark = [
     pytest.mark.long,
@@ -95,6 +99,51 @@ class Products(ServerCase):
 
     def test_the_example_service_repeats(self):
         self.repeats("service", 2, [FAULTS[0], FAULTS[2]])
+
+    def copy_after_a_power_loss(self, name, nodes):
+        """Writes 11 and 22 to two keys, and returns both copies of the first node's files."""
+        scenario = self.starter(name, duration="9s", faults=[{"at": "8s", "crash": nodes}])
+        scenario["workload"] = {"timeout": "2s", "script": [
+            {"at": f"{5 + key}s", "write": {"key": key, "value": 11 * key}} for key in (1, 2)]}
+        self.play(scenario, (0, 2))
+        self.assertEqual(self.summary()["operations"]["ok"], 2)
+        for when in "7900ms", "8500ms":
+            self.command(f"replay out --allow-programs --until {when} --node n1 --files {when}", 0)
+        return self.folder / "7900ms/n1/synced", self.folder / "8500ms/n1/live"
+
+    @pytest.mark.needs_tool("postgres", "--servers")
+    def test_the_real_postgres_opens_copied_files(self):
+        copies = self.copy_after_a_power_loss("postgres", 1)
+        tools = shutil.copytree(TOOLS / "postgresql", self.folder / "tools", symlinks=True)
+        [postgres] = tools.glob("lib/postgresql/*/bin/postgres")
+        (self.folder / "query").write_text("SELECT value FROM registers ORDER BY key\n")
+        user = Stranger(self.folder)
+        for copy in copies:
+            data = copy / "var/lib/postgresql/data"
+            (data / "postmaster.pid").unlink(missing_ok=True)  # Its process id is a simulated one.
+            done = user.run("sh", "-c", f"{postgres} --single -D {data} postgres < query",
+                            capture_output=True)
+            self.assertEqual(re.findall(r'value = "(\d+)', done.stdout), ["11", "22"], done.stderr)
+
+    def test_the_real_etcd_opens_copied_files(self):
+        for copy in self.copy_after_a_power_loss("etcd", "etcd"):
+            with socket.create_server(("127.0.0.1", 0)) as client, \
+                    socket.create_server(("127.0.0.1", 0)) as peer:
+                url, peer_url = (f"http://127.0.0.1:{each.getsockname()[1]}"
+                                 for each in (client, peer))
+            with subprocess.Popen(
+                    ["etcd", "--data-dir", copy / "var/lib/etcd/default", "--force-new-cluster",
+                     "--listen-client-urls", url, "--advertise-client-urls", url,
+                     "--listen-peer-urls", peer_url], stderr=subprocess.PIPE, text=True) as etcd:
+                try:
+                    next(line for line in etcd.stderr if "ready to serve client requests" in line)
+                    everything = json.dumps({"key": "AA==", "range_end": "AA=="}).encode()
+                    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+                    pairs = json.load(opener.open(url + "/v3/kv/range", everything))["kvs"]
+                finally:
+                    etcd.kill()
+            values = [base64.b64decode(each["value"]).lstrip(b"0") for each in pairs]
+            self.assertEqual(values, [b"11", b"22"])
 
     def exposes(self, name, safe, unsafe, **more):
         """The same runs must hold with the safe setting, and fail with the unsafe one."""

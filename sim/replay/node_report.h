@@ -1,0 +1,24 @@
+// What `replay --until` tells of one node: as lines for the terminal, and as a row for JSON.
+#pragma once
+
+#include <string>
+
+#include "sim/kernel/world.h"
+#include "sim/output/result.h"
+#include "sim/output/text/names.h"
+
+namespace ballast {
+
+struct NodeReport {
+  // Says whether the node runs, and gives its state in short.
+  std::string summary;
+  // These tell its state in full, its timers, its connections and what it has not synced.
+  std::vector<ResultLine> details;
+  ResultRow data;
+};
+
+NodeReport report_on(NodeId node, const World& world, const Names& names);
+
+DiskMoment disk_moment_of(NodeId node, const World& world);
+
+}  // namespace ballast
