@@ -185,9 +185,7 @@ function stateTables({ run, cursor, shownNodes, focus }) {
     const all = shownNodes.filter((node) => node.algorithm === algorithm)
       .map((node) => ({ ...node, step: trace.lastStep(node.id, cursor) }))
       .map((n) => ({ ...n, old: rowsOf(n.step?.before), fresh: rowsOf(n.step?.after) }));
-    if (all.every(({ step, fresh }) => step && fresh.size === 0)) {
-      return element("p", "The trace holds no state of ", element("b", algorithm), ".");
-    }
+    if (all.every(({ fresh }) => fresh.size === 0)) return null;
     return [element("b", algorithm), all.map((_, i) => {
       const nodes = i % columns === 0 ? all.slice(i, i + columns) : [];
       const keys = [...new Set(nodes.flatMap(({ fresh }) => [...fresh.keys()]))];
@@ -196,7 +194,7 @@ function stateTables({ run, cursor, shownNodes, focus }) {
           element("td", element("b", name), !step && ` ${run.statusAt(id, cursor).join(", ")}`))),
         keys.map((key) => row(nodes, key)));
     })];
-  });
+  }).filter(Boolean);
 }
 
 function checkList({ run, cursor }) {
@@ -239,7 +237,8 @@ export function eventPanel(view) {
         button("link", () => view.pick(cause), trace.describe(cause, false))),
       others.length > 0 && element("details.muted",
         element("summary", `${counted(others.length, "more record")} in this event`),
-        others.slice(0, 200).map((record) => element("p", trace.describe(record)))))];
+        others.slice(0, 200).map((record) => element("p", trace.describe(record))))),
+    inspectCommand(view)];
 }
 
 export function statePanel(view) {
@@ -247,10 +246,11 @@ export function statePanel(view) {
   const replicas = run.replicasWith(run.trace.node[view.focus]);
   const longest = () =>
     Math.max(0, ...replicas.map(({ id }) => run.logAt(id, cursor, Infinity).length ?? 0));
-  return [cursor >= 0 && [
-    element("h2", "State, and ", element("span.changed", "what this step changed")),
-    stateTables(view)],
-  element("h2", "Checks"), checkList(view), tallyTables(run.summary),
+  const states = cursor >= 0 ? stateTables(view) : [];
+  const checks = checkList(view);
+  return [states.length > 0 &&
+    [element("h2", "State, and ", element("span.changed", "what this step changed")), states],
+  checks.hasChildNodes() && [element("h2", "Checks"), checks], tallyTables(run.summary),
   run.hasLogs && [element("h2", "Ends of the logs"),
     logsTable(view, replicas, cursor, longest() - 6, 7)]];
 }
@@ -261,6 +261,8 @@ export function storyPanel(view) {
   const lines = (list) => list.map((line) => [link(line), line.text]);
   return story && [description && [element("h2", "The scenario"), element("p", description)],
     section("The stall", [], lines(story.diagnosis)),
+    story.stacks && element("details", element("summary", "Where the threads wait"),
+      element("div.scrolls", element("pre", story.stacks))),
     section("Earlier violations of other properties", [], lines(story.before)),
     section("Timeline", ["time", "node", "what"], story.rows.map((row) =>
       [link(row), row.node, element(row.clashes ? "b.bad" : "span", row.text)]))];
@@ -304,11 +306,24 @@ function pageFolder() {
   return "./";
 }
 
-export function commandsPanel({ run, program }) {
-  const { path, beside, replayable } = run.target;
-  const line = (verb, more = "") =>
-    `${shellQuoted(program || "ballast")} ${verb} ` +
+function commandLine({ run, program }, verb, more = "") {
+  const { path, beside } = run.target;
+  return `${shellQuoted(program || "ballast")} ${verb} ` +
     `${shellQuoted(beside ? pageFolder() + path : path)}${more}`;
+}
+
+// The effects of a step may leave in a later event, but the code to look at is that of the step.
+function inspectCommand(view) {
+  const { focus, run: { trace, target } } = view;
+  const isEffect = ["stated", "sent", "persisted"].includes(trace.kindOf(focus).what);
+  const event = (isEffect && trace.cause[focus]) || trace.event[focus];
+  return target.replayable && event > 0 && command("stop here",
+    commandLine(view, "replay", ` --until ${event} --node ${trace.nameAt(focus)}`));
+}
+
+export function commandsPanel(view) {
+  const { run, run: { target: { beside, replayable } } } = view;
+  const line = (verb, more) => commandLine(view, verb, more);
   const violated = run.summary.verdict === "violated";
   return (replayable || violated) && [element("h2", "Commands"),
     beside && pageFolder() === "./" && element("p.muted", "In the folder of the results:"),

@@ -259,10 +259,14 @@ export class Trace {
   }
 
   // Returns names for a message, with ever fewer of its short fields: "Accept: ballot 1.n1,
-  // value 7", "Accept: ballot 1.n1", "Accept".
+  // value 7", "Accept: ballot 1.n1", "Accept". A packet has ever less of its text instead.
   labels(record) {
     const { name } = this.kindOf(record);
     const fields = this.fields(record);
+    if (fields.port !== undefined && typeof fields.text === "string") {
+      const text = fields.text.replace(/\s+/g, " ").trim();
+      return [...new Set([60, 36, 20, 10].map((most) => shortened(text, most)))];
+    }
     const body = { Request: fields.command, Response: fields.response }[name];
     const parts = Object.entries(body?.constructor === Object ? body : fields)
       .map(([key, value]) => [key, inWords(value, this.nodes, true)])
@@ -278,7 +282,11 @@ export class Trace {
     const { what, name, outcome } = this.kindOf(record);
     const node = this.nameAt(record);
     const peer = this.nodes[this.peer[record]]?.name;
-    if (what === "fired") return `timer "${this.fields(record).timer}" of ${node} fired`;
+    if (what === "fired") {
+      const { timer } = this.fields(record);
+      if (timer === "host_sleep") return `${node} woke from a sleep`;
+      return `timer "${timer}" of ${node} fired`;
+    }
     if (this.isExit(record)) return `${node} exited`;
     if (what === "logged") return `${node} logged: ${this.fields(record).line}`;
     const text = {

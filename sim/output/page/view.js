@@ -15,6 +15,20 @@ import { NO_SCENES, cursorOf, opening, violationsOf } from "./story.js";
 const USUAL_LANES = { servers: 32, clients: 8 };
 const PLAY_MS = 20000; // to cross the diagram
 
+// Returns the time of the first message or fault that only one of two runs has, if their traces
+// show one. Real servers often part much earlier, in a line of the log with a process id.
+function firstDrawnDifference(runs, divergence) {
+  const [a, b] = runs.map(({ trace }) => [...trace.select((kind) => kind.isSending || kind.isFault)]
+    .filter((i) => trace.event[i] >= divergence && trace.windowOf(i) &&
+      trace.peer[i] !== trace.node[i])
+    .map((i) => ({ time: trace.time[i], text: () => trace.signature(i) })));
+  for (let i = 0; a[i] || b[i]; ++i) {
+    if (a[i]?.text() === b[i]?.text()) continue;
+    return Math.min(a[i]?.time ?? Infinity, b[i]?.time ?? Infinity);
+  }
+  return undefined;
+}
+
 export class View {
   constructor(runs, { program, divergence, isShrunk, onMove }) {
     Object.assign(this, { runs, program, divergence, isShrunk, onMove });
@@ -92,12 +106,16 @@ export class View {
   }
 
   openingAtDivergence() {
-    const timesAt = (offset) => this.runs.map(({ trace, end }) =>
-      trace.time[Math.max(trace.lastOfEvent(this.divergence) + offset, trace.first)] ?? end);
+    const { trace } = this.run;
+    const time = firstDrawnDifference(this.runs, this.divergence) ?? this.divergenceTime;
+    const cursorOf = (each) => (time > this.divergenceTime
+      ? each.lastAtTime(time) : each.lastOfEvent(this.divergence));
+    const timesAt = (offset) => this.runs.map((run) =>
+      run.trace.time[Math.max(cursorOf(run.trace) + offset, run.trace.first)] ?? run.end);
     const to = Math.max(...timesAt(60));
-    const from = Math.max(Math.min(...timesAt(-20)), 1.3 * this.divergenceTime - 0.3 * to);
-    const cursor = this.run.trace.lastOfEvent(this.divergence);
-    const range = padded(Math.min(from, this.divergenceTime), to);
+    const from = Math.max(Math.min(...timesAt(-20)), 1.3 * time - 0.3 * to);
+    const cursor = cursorOf(trace);
+    const range = padded(Math.min(from, time), to);
     return { ...NO_SCENES, cursor, range };
   }
 

@@ -293,6 +293,22 @@ class Pages(PageCase):
             self.assertEqual(self.js(LAYOUT), [])
         self.ballast("diff", self.small, self.small, "--html", "d.html")
 
+    @pytest.mark.needs("host", "programs")
+    def test_servers_show_their_traffic_and_a_diff_opens_at_it(self):
+        self.ballast("new", "scenario", "service")
+        program = self.folder / "service_example.py"
+        program.write_text("import os\nprint(os.getpid(), flush=True)\n" + program.read_text())
+        self.show("service.json", "--allow-programs")
+        self.assertEqual(self.texts(".states p"), [])
+        self.assertRegex(self.texts(".event code")[0], r" --until \d+ --node \w+$")
+        # The runs part at boot, where the server logs its process id.
+        self.ballast("diff", "service.json@1", "service.json@2", "--allow-programs", "--html",
+                     "d.html", code=1)
+        self.open("d.html")
+        self.assertLess(self.js("views[0].divergenceTime"), self.js("views[0].range.from"))
+        self.js(LAYOUT)
+        self.assertRegex("\n".join(map(str, self.js("drawn"))), r"(?m)^(GET|PUT) /kv/\d")
+
     def test_balancing_has_queues_and_a_slow_request(self):
         self.show(SCENARIOS / "balancing/endpoint_crashes.json", "--until", "3500ms",
                   "--set", "on_marked_down=end_requests", code=2)
