@@ -96,7 +96,8 @@ class Reader:
         done = subprocess.run(["bash", "-c", command], cwd=self.folder, env=self.environment,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True)
-        printed = [line for line in done.stdout.splitlines() if not PROGRESS.fullmatch(line)]
+        printed = [line for line in done.stdout.expandtabs().splitlines()
+                   if not PROGRESS.fullmatch(line)]
         return done.returncode, printed
 
     def console(self, body):
