@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::size_t longest_packet_text = 500;
 constexpr std::string_view crlf = "\r\n";
+constexpr std::string_view http_version = "HTTP/1.";
+constexpr std::string_view left_out = "[left out]";
 
 // Removes the text up to the separator, and the separator. Returns that text.
 std::string_view take_before(std::string_view& text, std::string_view separator) {
@@ -27,23 +29,43 @@ std::string shown_part(std::string_view bytes) {
   return is_text(head) ? std::string(head) : "<" + counted(bytes.size(), "byte") + ">";
 }
 
-// RFC 9112: "HTTP/1.1 200 OK" or "GET /path HTTP/1.1", the headers, an empty line, and the body.
-std::optional<std::string> http_text(std::string_view bytes) {
-  constexpr std::string_view version = "HTTP/1.";
-  std::string_view head = take_before(bytes, "\r\n\r\n");
-  std::string_view line = take_before(head, crlf);
-  const std::string_view last_word = line.substr(line.rfind(' ') + 1);
-  if (!is_text(line) || (!line.starts_with(version) && !last_word.starts_with(version))) return {};
-  if (!line.starts_with(version)) line.remove_suffix(last_word.size() + 1);
-  return joined({std::string(line), shown_part(bytes)}, " ");
+// Whether a line has the form "Name: value", in which HTTP, STOMP and others send credentials.
+bool is_header(std::string_view line) {
+  constexpr std::string_view name_characters =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+  const std::size_t end = line.find_first_not_of(name_characters);
+  return end > 0 && end != std::string_view::npos && line[end] == ':' &&
+         !line.substr(end).starts_with("://");
 }
 
-// A write may be split anywhere, also inside a header that holds a credential. So text that is
-// followed by HTTP's empty line is taken for the end of the headers.
-std::string after_headers(std::string_view text) {
-  constexpr std::string_view empty_line = "\r\n\r\n";
-  const std::size_t end = text.find(empty_line);
-  return std::string(end == std::string_view::npos ? text : text.substr(end + empty_line.size()));
+// A packet may hold several messages, or begin in the middle of one. So any line may be a header,
+// except a single one without its end. A first line before a header may be the rest of another.
+std::string without_headers(std::string_view text) {
+  if (text.find('\n') == std::string_view::npos) return std::string(text);
+  std::string kept;
+  for (bool is_first = true; !text.empty(); is_first = false) {
+    const std::string_view line = text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
+    text.remove_prefix(line.size());
+    const bool may_be_rest = is_first && is_header(text) && !line.starts_with(http_version);
+    if (!is_header(line) && !may_be_rest) {
+      kept += line;
+    } else if (!kept.ends_with(left_out)) {
+      kept += left_out;
+    }
+  }
+  return kept;
+}
+
+// RFC 9112: "HTTP/1.1 200 OK" or "GET /path HTTP/1.1", the headers, an empty line, and the body.
+std::optional<std::string> http_text(std::string_view bytes) {
+  std::string_view head = take_before(bytes, "\r\n\r\n");
+  std::string_view line = take_line(head);
+  if (line.ends_with('\r')) line.remove_suffix(1);
+  const std::string_view last_word = line.substr(line.rfind(' ') + 1);
+  const bool is_answer = line.starts_with(http_version);
+  if (!is_text(line) || (!is_answer && !last_word.starts_with(http_version))) return {};
+  if (!is_answer) line.remove_suffix(last_word.size() + 1);
+  return joined({std::string(line), without_headers(shown_part(bytes))}, " ");
 }
 
 // Redis: "*2\r\n$3\r\nGET\r\n$1\r\nk\r\n" is an array of two strings, each after its length.
@@ -151,21 +173,26 @@ std::optional<std::string> postgres_text(std::string_view bytes) {
 
 bool is_small_letter(char c) { return c >= 'a' && c <= 'z'; }
 
-// Returns where the first word ends that may introduce a credential. A word may be the end of a
-// longer name, as in "requirepass" and "AuthToken", but not its beginning, as in "author".
+// Returns where the first word ends that may introduce a credential. A word may be a part of a
+// name, as in "my_password" and "AuthToken", but not of another word, as in "author" and "bypass".
 std::size_t end_of_sensitive_word(std::string_view text) {
   constexpr std::string_view words[] = {
-      "access-key",  "access_key",   "accesskey",     "api-key", "api_key", "apikey",
-      "auth",        "authenticate", "authorization", "bearer",  "cookie",  "credential",
-      "credentials", "identified",   "jwt",           "login",   "pass",    "passphrase",
-      "passwd",      "password",     "private key",   "pwd",     "secret",  "secrets",
-      "setuser",     "signature",    "token",         "tokens"};
+      "access-key",  "access_key",   "accesskey",     "api-key",     "api_key",     "apikey",
+      "auth",        "authenticate", "authorization", "bearer",      "cookie",      "credential",
+      "credentials", "identified",   "jwt",           "login",       "masterauth",  "pass",
+      "passcode",    "passphrase",   "passwd",        "password",    "private key", "private-key",
+      "private_key", "privatekey",   "pwd",           "requirepass", "secret",      "secretkey",
+      "secrets",     "setuser",      "sig",           "signature",   "token",       "tokens"};
+  constexpr std::size_t longest_syllable = 4;  // A longer word is no accident, as in "newpassword".
   const std::string lowered = lower(text);
   std::size_t first = std::string_view::npos;
   for (const std::string_view word : words) {
     for (std::size_t at = 0; (at = lowered.find(word, at)) < first;) {
+      const bool is_syllable = word.size() <= longest_syllable && at > 0 &&
+                               is_small_letter(text[at - 1]) && is_small_letter(text[at]);
       at += word.size();
-      if (at < text.size() && !is_small_letter(text[at])) first = std::min(first, at);
+      if (!is_syllable && at < text.size() && !is_small_letter(text[at]))
+        first = std::min(first, at);
     }
   }
   return first;
@@ -187,14 +214,14 @@ std::size_t start_of_url_user(std::string_view text) {
 std::string without_credentials(std::string_view text) {
   const std::size_t end = std::min(end_of_sensitive_word(text), start_of_url_user(text));
   return end == std::string_view::npos ? std::string(text)
-                                       : formatted("{} [left out]", text.substr(0, end));
+                                       : formatted("{} {}", text.substr(0, end), left_out);
 }
 
 std::string packet_text(std::string_view bytes) {
   std::optional<std::string> text = http_text(bytes);
   if (!text) text = resp_text(bytes);
   if (!text) text = postgres_text(bytes);
-  if (!text) text = is_text(bytes) ? after_headers(bytes) : "";
+  if (!text) text = is_text(bytes) ? without_headers(bytes.substr(0, 2 * longest_packet_text)) : "";
   // A URL may reach beyond the part that is shown, and its user ends only at the "@".
   const std::string safe = without_credentials(text->substr(0, 2 * longest_packet_text));
   return safe.substr(0, longest_packet_text);

@@ -12,7 +12,7 @@ namespace ballast {
 //   HTTP         the first line and the body, without the headers    PUT /k7 42
 //   RESP         the words of commands and answers                   SET k7 42
 //   PostgreSQL   queries, rows, tags and errors                      SELECT 1
-//   other text   as it is
+//   other text   as it is, without lines that look like headers
 //
 // Results are shared, so the text has passed without_credentials().
 std::string packet_text(std::string_view bytes);

@@ -49,14 +49,20 @@ TEST_CASE("no credential is shown") {
         "GET / HTTP/1.1\r\nX-Unusual: hunter2\r\n\r\n"s, "GET /?api_key=hunter2 HTTP/1.1\r\n\r\n"s,
         "HTTP/1.1 200 OK\r\nSet-Cookie: id=hunter2\r\n\r\n"s,
         "POST /v3/x HTTP/1.1\r\n\r\n{\"name\":\"a\",\"password\":\"hunter2\"}"s,
-        "asic hunter2\r\nHost: a\r\n\r\n"s, "*2\r\n$4\r\nAUTH\r\n$7\r\nhunter2\r\n"s,
-        "HELLO 3 auth me hunter2\r\n"s, "CONFIG SET requirepass hunter2\r\n"s,
-        "CONNECT {\"user\":\"a\",\"pass\":\"hunter2\"}\r\n"s, "redis://me:hunter2@host"s,
-        postgres('p', "hunter2\0"s), postgres('Q', "ALTER ROLE a PASSWORD 'hunter2'\0"s)}) {
+        "asic hunter2\r\nHost: a\r\n\r\n"s, "Host: a\r\nX-Id: hunter2"s,
+        "GET / HTTP/1.1\nX-Id: hunter2\n\n"s,
+        "GET /a HTTP/1.1\r\n\r\nGET /b HTTP/1.1\r\nX-Id: hunter2\r\n\r\n"s,
+        "CONNECT\nlogin:me\npasscode:hunter2\n"s, "{\"privateKey\":\"hunter2\"}"s,
+        "*2\r\n$4\r\nAUTH\r\n$7\r\nhunter2\r\n"s, "HELLO 3 auth me hunter2\r\n"s,
+        "CONFIG SET requirepass hunter2\r\n"s, "CONNECT {\"user\":\"a\",\"pass\":\"hunter2\"}\r\n"s,
+        "redis://me:hunter2@host"s, postgres('p', "hunter2\0"s),
+        postgres('Q', "ALTER ROLE a PASSWORD 'hunter2'\0"s)}) {
     CAPTURE(packet);
     CHECK(packet_text(packet).find("hunter2") == std::string::npos);
   }
-  CHECK(packet_text("the author has passed") == "the author has passed");
+  for (const std::string harmless :
+       {"the author has passed", "GET /bypass/7", "MSG a 1 0\r\n\r\nPING"})
+    CHECK(packet_text(harmless) == harmless);
 }
 
 TEST_CASE("a damaged or cut packet still gives a short printable text") {
