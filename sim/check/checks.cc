@@ -254,6 +254,7 @@ void Checks::fault_changed(const FaultPeriod& period, Time at) {
 
 Violation violation_from_exception(const StatedFact& place, const char* culprit) {
   Violation violation{"assertion", {}, place.event, place.at, place.node, {place.event}};
+  violation.step = place.cause ? place.cause : place.event;
   try {
     throw;
   } catch (const std::bad_alloc&) {

@@ -4,8 +4,8 @@ namespace ballast {
 
 namespace {
 
-// Observers see these conditions, but the fingerprint has them only through
-// flush times and `clock_set`.
+// Observers see these conditions, but the fingerprint has them only through flush times and
+// `clock_set`.
 bool has_no_event(const NodeCondition& what) {
   return std::holds_alternative<condition::SlowFlush>(what) ||
          std::holds_alternative<condition::Drift>(what);
@@ -16,6 +16,16 @@ bool has_no_event(const NodeCondition& what) {
 void EventContext::announce(OccurrenceKind what, NodeId id) const {
   Occurrence seen = occurrence(OccurrenceKind::impending, id, {});
   ++seen.event.value;
+  seen.sentence = name_of(what);
+  show(seen);
+}
+
+void EventContext::announce_condition(OccurrenceKind what, NodeId id,
+                                      const NodeCondition& condition) const {
+  if (!watched(OccurrenceKind::impending)) return;
+  if (!has_no_event(condition)) return announce(what, id);
+  Occurrence seen = occurrence(OccurrenceKind::impending, id, {});
+  seen.event = {};
   seen.sentence = name_of(what);
   show(seen);
 }

@@ -81,6 +81,8 @@ struct EventContext {
   void show(const Occurrence& seen) const { attached.observer->see(seen, *attached.world); }
   // Shows that an event of this kind is impending. REQUIRES an observer.
   [[gnu::cold]] void announce(OccurrenceKind what, NodeId id) const;
+  // The same for a condition that is about to be `imposed` or `lifted`, and needs no observer.
+  void announce_condition(OccurrenceKind what, NodeId id, const NodeCondition& condition) const;
   // `what` is `imposed` or `lifted`. For most kinds of conditions this begins an event.
   void show_condition(OccurrenceKind what, NodeId id, const NodeCondition& condition) const;
   // Begins an event for damage to a journal. `record` is the first affected one, counted from 0.

@@ -45,7 +45,8 @@ class World;
 //                only completes the step's first occurrence, so all_occurrences leaves it out.
 //   impending   the next event is about to change the node. The sentence names the event's kind.
 //               This comes at least once before each event, except before a delivery or a timer,
-//               whose own occurrence comes early enough. all_occurrences leaves it out.
+//               whose own occurrence comes early enough. It also comes before a condition that is
+//               no event, with the event 0. all_occurrences leaves it out.
 enum class OccurrenceKind : std::uint8_t {
   booted,
   received,

@@ -117,13 +117,13 @@ class World {
   // two routers as the pairs of nodes that it separates.
   LinkFaultId cut(const LinkSet& links);
   // Lets the routes learn at once of the cuts and healings that they would learn of by `limit`.
-  // Without routers, observers see this as the command `rerouting`, at a node of
-  // the first such link.
+  // Without routers, observers see this as the command `rerouting`, at a node of the first such
+  // link.
   void converge(Time limit = Time::max());
   // See link_conditions.h. A fault without links gets the empty id, which lift() ignores.
   LinkFaultId impose(const LinkSet& links, const LinkCondition& condition);
-  // Ends a cut or a condition, except on the links `rest`. Observers see it end,
-  // and begin anew there.
+  // Ends a cut or a condition, except on the links `rest`. Observers see it end, and begin anew
+  // there.
   void lift(LinkFaultId fault, const LinkSet& rest = {});
   // Resets the TCP connections on these links, or one of them; see Tcp::open_on().
   void reset_connections(const LinkSet& links, bool all);
@@ -246,8 +246,8 @@ class World {
   [[gnu::always_inline]] void announce(OccurrenceKind what, NodeId node) {
     if (watched(OccurrenceKind::impending)) event_context().announce(what, node);
   }
-  // Equals EventContext::begin_event(). Building a context would cost each event
-  // a dozen instructions.
+  // Equals EventContext::begin_event(). Building a context would cost each event a dozen
+  // instructions.
   [[gnu::always_inline]] EventId begin_event(OccurrenceKind what, NodeId node,
                                              std::uint64_t content) {
     if (what != OccurrenceKind::received && what != OccurrenceKind::fired) announce(what, node);

@@ -38,6 +38,7 @@ Stream World::fault_stream(Purpose purpose, NodeId node, std::uint64_t salt) con
 
 ConditionId World::impose(NodeId id, NodeCondition what) {
   if (changes_nothing(what)) return {};
+  event_context().announce_condition(OccurrenceKind::imposed, id, what);
   Machine& node = at(id);
   const std::size_t kind = what.index();
   const auto rank =
@@ -63,6 +64,10 @@ ConditionId World::impose(NodeId id, NodeCondition what) {
 void World::lift(ConditionId condition) {
   if (!condition) return;
   Machine& node = at(condition.node);
+  for (const NodeConditions::Imposed& each : node.conditions.all()) {
+    if (each.number == condition.number)
+      event_context().announce_condition(OccurrenceKind::lifted, condition.node, each.what);
+  }
   const NodeConditions::Imposed imposed = node.conditions.remove(condition.number);
   event_context().show_condition(OccurrenceKind::lifted, condition.node, imposed.what);
   refresh_drift(node, condition.node);

@@ -80,10 +80,10 @@ Section connections_of(NodeId node, const World& world) {
   return section;
 }
 
-Section unsynced_of(NodeId node, const World& world) {
+Section unsynced_of(NodeId node, const World& world, Time at) {
   Section section{"unsynced"};
   const Process& process = world.process(node);
-  const DiskMoment disk = disk_moment_of(node, world);
+  const DiskMoment disk = disk_moment_of(node, world, at);
   for (std::uint64_t index = disk.durable; index < process.journal_size(); ++index) {
     const std::string_view name = process.record_name(index);
     if (process.program() != nullptr && process.program()->is_file_change(name)) continue;
@@ -108,12 +108,12 @@ Section unsynced_of(NodeId node, const World& world) {
 
 }  // namespace
 
-DiskMoment disk_moment_of(NodeId node, const World& world) {
+DiskMoment disk_moment_of(NodeId node, const World& world, Time at) {
   const Machine& machine = world.machine(node);
-  return {machine.disk.durable(), machine.clock.monotonic(machine.clock.local(world.now()))};
+  return {machine.disk.durable(), machine.clock.monotonic(machine.clock.local(at))};
 }
 
-NodeReport report_on(NodeId node, const World& world, const Names& names) {
+NodeReport report_on(NodeId node, const World& world, Time at, const Names& names) {
   const auto state_json = [&](JsonWriter::Style style) {
     return object_json(style, [&](JsonWriter& w) {
       if (world.is_up(node)) world.process(node).write_state(w);
@@ -136,7 +136,7 @@ NodeReport report_on(NodeId node, const World& world, const Names& names) {
   for (const Value& member : members.children)
     report.details.push_back({"state", visible(formatted("{} {}", member.key, to_json(member)))});
   for (const Section& each :
-       {timers_of(node, world), connections_of(node, world), unsynced_of(node, world)}) {
+       {timers_of(node, world), connections_of(node, world), unsynced_of(node, world, at)}) {
     for (const std::string& line : each.lines) report.details.push_back({each.label, line});
     if (each.lines.empty()) report.details.push_back({each.label, "none"});
     report.data.emplace_back(each.label, list_cell(each.rows));

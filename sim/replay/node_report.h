@@ -17,8 +17,9 @@ struct NodeReport {
   ResultRow data;
 };
 
-NodeReport report_on(NodeId node, const World& world, const Names& names);
-
-DiskMoment disk_moment_of(NodeId node, const World& world);
+// The world has already moved its clock to the next event. `at` is the time of the stop, which says
+// how old the unsynced writes are.
+NodeReport report_on(NodeId node, const World& world, Time at, const Names& names);
+DiskMoment disk_moment_of(NodeId node, const World& world, Time at);
 
 }  // namespace ballast

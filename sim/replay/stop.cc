@@ -1,5 +1,6 @@
 #include "sim/replay/stop.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sim/output/record/trace_record.h"
@@ -26,21 +27,29 @@ std::string_view handler_after(const Occurrence& seen, const World& world) {
 // The kernel counts each packet that TCP handles by itself as an event of the kind `retransmitted`.
 std::string event_text(const Occurrence& seen, const World& world, const Names& names) {
   if (seen.what != OccurrenceKind::impending) return occurrence_text(seen, world, names);
-  const bool is_packet = seen.sentence == name_of(OccurrenceKind::retransmitted);
-  return std::string(is_packet ? "handled a packet of TCP" : seen.sentence);
+  if (seen.sentence == name_of(OccurrenceKind::retransmitted)) return "handled a packet of TCP";
+  if (seen.sentence == name_of(OccurrenceKind::imposed)) return "got a fault";
+  if (seen.sentence == name_of(OccurrenceKind::lifted)) return "came out of a fault";
+  return std::string(seen.sentence);
 }
 
 }  // namespace
 
 void Stopper::see(const Occurrence& seen, const World& world) {
-  if (!has_stopped_ && seen.event >= point_.event && seen.at >= point_.at) {
+  if (!has_stopped_ && (point_.event ? seen.event >= point_.event : seen.at > point_.after)) {
     const bool is_impending = seen.what == OccurrenceKind::impending;
     // A command or a condition may come without an event, and then has the number of the last one.
     const bool begins_event = is_impending || seen.what == OccurrenceKind::received ||
                               seen.what == OccurrenceKind::fired ||
                               seen.what == OccurrenceKind::dropped;
     if (!begins_event) return;
-    stop({seen.at, seen.event, seen.node, event_text(seen, world, names_), {}}, world);
+    stop({.at = point_.event ? seen.at : point_.after,
+          .next_at = seen.at,
+          .event = seen.event ? seen.event : world.last_event().next(),
+          .node = seen.node,
+          .what = event_text(seen, world, names_),
+          .prefixes = {}},
+         world);
     if (!is_boot(seen) || seen.node != debugged_) hand_over_program(world);
   }
   if (debugged_ && seen.node == debugged_) hand_over_step(seen, world);
@@ -48,7 +57,8 @@ void Stopper::see(const Occurrence& seen, const World& world) {
 
 void Stopper::end(const World& world, const ViolationEvidence&) {
   if (has_stopped_) return;
-  stop({world.now(), {}, {}, {}, {}}, world);
+  const Time at = point_.event ? world.now() : std::min(world.now(), point_.after);
+  stop({at, world.now(), {}, {}, {}, {}}, world);
   hand_over_program(world);
 }
 

@@ -11,16 +11,18 @@
 
 namespace ballast {
 
-// A run stops before the first event that has at least this number, and lies at least this late.
+// A run stops before the event with this number. If that is 0, it stops when all that happens up to
+// the time has happened.
 struct StopPoint {
   EventId event = {};
-  Time at = {};
+  Time after = {};
 };
 
 // Says where a run has stopped.
 struct Stop {
   Time at;
-  // These describe the event that comes next. If the run is over, the event is 0.
+  // These describe what comes next. If the run is over, the event is 0.
+  Time next_at;
   EventId event;
   NodeId node;
   std::string what;

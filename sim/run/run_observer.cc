@@ -281,7 +281,8 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
          .code = std::string(broken.rule.code),
          .quote = broken.quote,
          .promise = broken.promise,
-         .known_as = broken.known_as});
+         .known_as = broken.known_as,
+         .step = seen.event});
   }
 }
 

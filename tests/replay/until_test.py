@@ -58,6 +58,25 @@ def test_a_time_includes_its_own_events():
     assert stop("1h")["event"] is None
 
 
+def test_a_time_shows_the_faults_that_hold_then_although_they_are_no_events():
+    record({"duration": "2s", "nodes": {"server": {"count": 1, "algorithm": "echo"}},
+            "faults": [{"at": "500ms", "slow_disk": 1, "for": "1s"}]}, code=None)
+    for when, count in ("100ms", 0), ("1200ms", 1), ("1700ms", 0):
+        assert len(stop(when)["nodes"][0]["conditions"]) == count
+
+
+def test_a_wrong_answer_stops_at_the_step_that_has_sent_it(folder):
+    simulator.ballast("run", ROOT / "scenarios/bugs/raft_read_without_quorum.json", "--out", "out")
+    violation = json.loads((folder / "out/summary.json").read_text())["violations"][0]
+    trace = [json.loads(line) for line in (folder / "out/trace.jsonl").open()][1:]
+    arrival = [each for each in trace if each["what"] == "received"
+               and (each["node"], each["time"]) == (violation["node"], violation["time"])][-1]
+    sending = next(each for each in trace
+                   if each["what"] == "sent" and each["message"] == arrival["message"])
+    told = stop("violation")
+    assert (told["node"], told["event"]) == (sending["node"], sending["cause"])
+
+
 def test_a_node_lists_its_timers_its_connections_and_what_it_has_not_synced():
     trace = record({**FAULTY, "faults": [], "network": {"transport": "tcp"}})
     written = next(each for each in trace if each["what"] == "persisted" and each["time"] > 1e9)
@@ -95,7 +114,8 @@ def test_a_run_that_differs_from_its_record_says_so(folder):
 
 @pytest.mark.parametrize("options, code", [
     ("--until violation", "no_data"), ("--until soon", "wrong_value"),
-    ("--until 1s --node n9", "wrong_value"), ("--until 1s --stacks", "unsupported"),
+    ("--until=-1s", "wrong_value"), ("--until 1s --node n9", "wrong_value"),
+    ("--until 1s --stacks", "unsupported"),
     ("--until 1s --files copied", "unsupported"), ("--until 1s --fixed", "conflict"),
     ("--stacks --gdb", "conflict")])
 def test_what_cannot_be_shown_is_refused(folder, options, code):

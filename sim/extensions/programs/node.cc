@@ -363,11 +363,9 @@ class ProgramNode final : public Process, private ProgramView {
     return changes;
   }
 
-  void copy_files(NodeId self, DiskMoment disk, const std::string& live,
+  bool copy_files(NodeId self, DiskMoment disk, const std::string& live,
                   const std::string& synced) const override try {
     const FileCache* open = open_files();
-    if (running_as_ && open == nullptr)
-      throw ProgramError{program_ended, ", and its unsynced changes are gone; stop earlier"};
     MachineSetup setup;
     if (settings_.site)
       setup = settings_.site->setup_for_start(self, settings_, versions_on_disk_, version_);
@@ -383,10 +381,12 @@ class ProgramNode final : public Process, private ProgramView {
       files.copy_to(to);
     };
     std::vector<FileChange> cached = changes_beyond(disk.durable);
-    open != nullptr ? open->copy_to(live) : copy_as_at_next_start(cached, live);
+    if (open != nullptr) open->copy_to(live);
+    if (!running_as_) copy_as_at_next_start(cached, live);
     std::erase_if(cached,
                   [&](auto& each) { return !each.survives_any_power_loss(disk.monotonic); });
     copy_as_at_next_start(std::move(cached), synced);
+    return open != nullptr || !running_as_;
   } catch (const ProgramError& error) {
     throw OutputError{ErrorCode::cannot_write,
                       formatted("cannot copy the files of {}: {}", self, error.text())};

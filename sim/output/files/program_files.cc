@@ -14,9 +14,9 @@ std::string entry_of_file(const std::string& path) {
   return name_of_file(path) + ' ' + to_hex(programs().digest_of_file(path));
 }
 
-ProgramFiles program_files_of(const RunOutcome& outcome) {
+ProgramFiles program_files_of(const std::vector<std::string>& paths) {
   ProgramFiles files;
-  for (const std::string& path : outcome.programs.files) files.insert(entry_of_file(path));
+  for (const std::string& path : paths) files.insert(entry_of_file(path));
   return files;
 }
 
@@ -25,7 +25,7 @@ ProgramFiles program_files_of(const RunOutcome& outcome) {
 void write_program_identity(JsonWriter& w, const Scenario& scenario, const RunOutcome& outcome) {
   const std::string digest = programs_digest(scenario);
   if (digest.empty()) return;
-  const ProgramFiles files = program_files_of(outcome);
+  const ProgramFiles files = program_files_of(outcome.programs.files);
   w.member("program_digest", digest);
   if (const std::string trial = programs().trial_json(scenario); !trial.empty())
     w.key("trial_start").raw(trial);
@@ -34,12 +34,12 @@ void write_program_identity(JsonWriter& w, const Scenario& scenario, const RunOu
 }
 
 std::vector<std::string> changed_program_files(const ProgramFiles& recorded,
-                                               const RunOutcome& replay) {
+                                               const std::vector<std::string>& read) {
   // Several files may have one name, so the old content must also be gone.
-  const std::vector<std::string> gone = unread_program_files(recorded, replay);
+  const std::vector<std::string> gone = unread_program_files(recorded, read);
   std::vector<std::string> changed;
   ProgramFiles known = recorded;  // This also keeps out a second path of the same file.
-  for (const std::string& path : replay.programs.files) {
+  for (const std::string& path : read) {
     if (std::ranges::count(gone, name_of_file(path)) > 0 &&
         known.insert(entry_of_file(path)).second)
       changed.push_back(path);
@@ -48,11 +48,11 @@ std::vector<std::string> changed_program_files(const ProgramFiles& recorded,
 }
 
 std::vector<std::string> unread_program_files(const ProgramFiles& recorded,
-                                              const RunOutcome& replay) {
-  const ProgramFiles read = program_files_of(replay);
+                                              const std::vector<std::string>& read) {
+  const ProgramFiles present = program_files_of(read);
   std::vector<std::string> names;
   for (const std::string& entry : recorded) {
-    if (!read.contains(entry)) names.push_back(entry.substr(0, entry.rfind(' ')));
+    if (!present.contains(entry)) names.push_back(entry.substr(0, entry.rfind(' ')));
   }
   return names;
 }

@@ -20,9 +20,9 @@ void write_program_identity(JsonWriter& w, const Scenario& scenario, const RunOu
 // Returns the paths of those files of a replay that were recorded with another content. A file that
 // only one of the runs has read is not among them, because that may follow from their divergence.
 std::vector<std::string> changed_program_files(const ProgramFiles& recorded,
-                                               const RunOutcome& replay);
+                                               const std::vector<std::string>& read);
 // Returns the names of the recorded files that a replay has not read with the same content.
 std::vector<std::string> unread_program_files(const ProgramFiles& recorded,
-                                              const RunOutcome& replay);
+                                              const std::vector<std::string>& read);
 
 }  // namespace ballast

@@ -8,6 +8,7 @@
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/summary.h"
 #include "sim/output/files/version.h"
+#include "sim/output/story/story.h"
 #include "sim/output/text/names.h"
 #include "sim/run/cause.h"
 #include "sim/scenario/json.h"
@@ -114,12 +115,6 @@ std::string record_json(const Scenario& scenario, const RunOutcome& outcome,
   return out + "\n";
 }
 
-// A check of the nodes' states knows only the event after which it has looked.
-EventId step_of(const Violation& violation) {
-  if (violation.step) return violation.step;
-  return std::ranges::count(violation.witnesses, violation.event) > 0 ? violation.event : EventId{};
-}
-
 // Completes a record with its scenario. `outcome` is the document that read_outcome() has read.
 std::optional<Repro> with_scenario(Repro record, const Value& scenario, const Value& outcome,
                                    const std::string& file, Problems& problems,
@@ -131,15 +126,12 @@ std::optional<Repro> with_scenario(Repro record, const Value& scenario, const Va
                                                choices.tries_servers ? nullptr : trial);
   if (!read) return std::nullopt;
   record.scenario = std::move(*read);
-  // The recorded digest also covers the files that the trial has run.
-  if (!choices.tries_servers && !record.scenario.all_have(Ability::instant_start))
-    record.program_digest = programs_digest(record.scenario);
   return record;
 }
 
 }  // namespace
 
-std::string repro_json(const Scenario& scenario, const RunOutcome& outcome) {
+std::string repro_json(const Scenario& scenario, const RunOutcome& outcome, const Story* story) {
   return record_json(as_it_happened(scenario, outcome), outcome, [&](JsonWriter& w) {
     const Violation& first = outcome.violations.front();
     w.member("property", std::string_view(first.property));
@@ -147,7 +139,8 @@ std::string repro_json(const Scenario& scenario, const RunOutcome& outcome) {
     if (!first.promise.empty()) w.member("promise", first.promise);
     w.member("sentence", std::string_view(Names(scenario).of(first.sentence)));
     w.member("event", first.event.value).member("time", first.at.ns);
-    w.member("step", step_of(first).value).member("seed", scenario.seed);
+    w.member("step", (story != nullptr ? story->step : first.step).value)
+        .member("seed", scenario.seed);
     w.member("failure_id", std::string_view(failure_id(cause_of(scenario, outcome))));
   });
 }
@@ -255,7 +248,7 @@ std::optional<Repro> read_sources(const Sources& sources, Problems& problems,
 
 Comparison compare(const Repro& expected, const RunOutcome& outcome) {
   Comparison result;
-  result.changed_files = changed_program_files(expected.program_files, outcome);
+  result.changed_files = changed_program_files(expected.program_files, outcome.programs.files);
   result.same_program = expected.program_digest == programs_digest(expected.scenario);
   result.same_fingerprint = expected.fingerprint == outcome.fingerprint;
   const std::string property =

@@ -29,14 +29,17 @@ struct Repro {
   std::string code = {};            // See Violation::code. Older files have none.
   ProgramFiles program_files = {};
   std::string promise = {};  // See Violation::promise.
-  // The time of the violation, and the event of the step that has led to it. The step is 0 if no
-  // single one has, as for a missed deadline or a history. An entry of a corpus has neither.
+  // The time of the violation, and Story::step, which is 0 if no single step shows it, as for a
+  // stall. An entry of a corpus has neither.
   std::optional<Time> violated_at = {};
   EventId step = {};
 };
 
-// repro.json of a run that was violated.
-std::string repro_json(const Scenario& scenario, const RunOutcome& outcome);
+struct Story;
+
+// repro.json of a run that was violated. Only its story knows the step behind a wrong answer.
+std::string repro_json(const Scenario& scenario, const RunOutcome& outcome,
+                       const Story* story = nullptr);
 // The same form for the corpus: the failing schedule as it was, with the outcome that it has now.
 std::string fixed_repro_json(const Repro& failure);
 // Identifies a file that these functions wrote.

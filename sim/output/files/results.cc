@@ -472,7 +472,8 @@ void write_violation(const Scenario& scenario, const RecordedRun& recorded,
     directory.write(prefix + "violation.md", violation_md(scenario, *recorded.story));
     directory.write(prefix + "story.json", to_json(*recorded.story) + "\n");
   }
-  directory.write(prefix + "repro.json", repro_json(scenario, recorded.outcome));
+  const Story* story = recorded.story ? &*recorded.story : nullptr;
+  directory.write(prefix + "repro.json", repro_json(scenario, recorded.outcome, story));
 }
 
 RunDemands demands_for(const Scenario& scenario, const RecordOptions& options) {

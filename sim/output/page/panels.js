@@ -317,8 +317,11 @@ function inspectCommand(view) {
   const { focus, run: { trace, target } } = view;
   const isEffect = ["stated", "sent", "persisted"].includes(trace.kindOf(focus).what);
   const event = (isEffect && trace.cause[focus]) || trace.event[focus];
+  // Some faults are no event of their own, and have the number of an earlier one.
+  const hasEvent = isEffect || trace.time[trace.ofEvent(event)[0]] === trace.time[focus];
+  const when = hasEvent ? event : `${trace.time[focus] - 1}ns`;
   return target.replayable && event > 0 && command("stop here",
-    commandLine(view, "replay", ` --until ${event} --node ${trace.nameAt(focus)}`));
+    commandLine(view, "replay", ` --until ${when} --node ${trace.nameAt(focus)}`));
 }
 
 export function commandsPanel(view) {

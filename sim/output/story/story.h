@@ -73,6 +73,9 @@ struct Story {
   Time at;
   // The event is 0 if the violation was found in the history of the whole run.
   EventId event;
+  // This is Violation::step or, for a history, the step that has sent the last of the wrong
+  // answers.
+  EventId step;
   std::vector<StoryLine> earlier_violations;
   // For a stall: what the nodes were doing while no request was answered, and why.
   std::vector<StoryLine> diagnosis;

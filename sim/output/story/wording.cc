@@ -75,10 +75,21 @@ class StoryWriter {
       story.steps.push_back(step_of(each));
     story.final_states = final_states();
     for (const Statement& each : selection_.statements) story.rows.push_back(row_of(each));
+    story.step = step_of_violation();
     return story;
   }
 
  private:
+  EventId step_of_violation() const {
+    EventId step = outcome_.violations.front().step;
+    if (step) return step;
+    for (const Statement& each : selection_.statements) {
+      if (each.kind == StatementKind::answered && each.is_witness)
+        step = each.record->cause ? each.record->cause : each.event;
+    }
+    return step;
+  }
+
   StoryLine line_of(const Violation& earlier) const {
     return {.text = earlier.property + " at " + to_brief_text(earlier.at) + ": " +
                     names_.brief(earlier.sentence),

@@ -31,8 +31,8 @@ struct Violation {
   std::string promise = {};
   // This entry of `known_failures` would set the violation aside. It is empty if none could.
   std::string known_as = {};
-  // The event whose handler has stated the clashing fact, if the check knows it. A fact may wait
-  // for the CPU or the disk, and then leaves its node in a later event.
+  // The event whose handler has stated the clashing fact or left the wrong state, if one has. A
+  // fact may wait for the CPU or the disk, and then leaves its node in a later event.
   EventId step = {};
 };
 

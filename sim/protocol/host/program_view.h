@@ -75,8 +75,9 @@ class ProgramView {
   virtual std::vector<UnsyncedFile> unsynced_files(DiskMoment disk) const = 0;
   // Copies the node's files into two new folders. `live` gets them as the process sees them or, if
   // the node is down, as its next start will. `synced` gets what is left if a power loss undoes all
-  // that it may. REQUIRES has_own_files(). Throws OutputError.
-  virtual void copy_files(NodeId self, DiskMoment disk, const std::string& live,
+  // that it may. If the program has failed, its unsynced changes are gone: then there is no
+  // `live`, and the result is false. REQUIRES has_own_files(). Throws OutputError.
+  virtual bool copy_files(NodeId self, DiskMoment disk, const std::string& live,
                           const std::string& synced) const = 0;
   // Returns the processes of a running program that has virtual time, by id; otherwise none. Go,
   // Java and Python tell their stacks themselves, so the program cannot go on afterwards.

@@ -55,7 +55,8 @@ void add_notes_on_files(const Repro& expected, const RunOutcome& outcome,
                             "changed since the recording: " + first_files(compared.changed_files)});
     return;
   }
-  const std::vector<std::string> unread = unread_program_files(expected.program_files, outcome);
+  const std::vector<std::string> unread =
+      unread_program_files(expected.program_files, outcome.programs.files);
   if (compared.same_fingerprint || unread.empty()) return;
   result.notes.push_back(
       {"program_files_unread",
@@ -324,7 +325,7 @@ ExitCode show_comparison(const Repro& repro, const RunOutcome& outcome, const st
 
 ExitCode execute_replay(const Arguments& arguments) {
   const bool stops = asks_for_stop(arguments);
-  const bool needs_failure = arguments.has("--fixed") || arguments.text("--until") == "violation";
+  const bool needs_failure = arguments.has("--fixed") || (stops && stops_at_violation(arguments));
   const std::string path = follow_to_earlier(arguments.text("PATH"), needs_failure);
   painter_of(arguments);  // This refuses a wrong --color before the run.
   if (arguments.has("--keep") && !arguments.has("--fixed")) {

@@ -9,10 +9,11 @@
 #include "sim/command/load.h"
 #include "sim/command/show_result.h"
 #include "sim/output/files/invocation.h"
-#include "sim/output/files/output.h"
 #include "sim/output/text/stacks.h"
+#include "sim/protocol/host/program_report.h"
 #include "sim/replay/node_report.h"
 #include "sim/replay/stop.h"
+#include "sim/scenario/programs.h"
 #include "sim/trials/seeds.h"
 
 namespace ballast {
@@ -30,15 +31,15 @@ std::string when_of(const Arguments& arguments) {
 StopPoint stop_point_of(const std::string& when, const Repro& recorded) {
   if (when == at_violation) {
     if (recorded.step) return {.event = recorded.step};
-    if (recorded.violated_at) return {.at = *recorded.violated_at};
+    if (recorded.violated_at) return {.after = *recorded.violated_at - 1_ns};
     throw UsageError{ErrorCode::no_data,
                      "this run has recorded no violation; give --until a time or an event, as in "
                      "--until 1.5s or --until 1204"};
   }
   if (const auto event = parse_seed(replaced(when, ",", "")); event && *event > 0)
     return {.event = {*event}};
-  if (const Parsed<Duration> time = parse_duration(when); time.value)
-    return {.at = saturating_add(Time{} + *time.value, 1_ns)};
+  if (const Parsed<Duration> time = parse_duration(when); time.value && *time.value >= Duration{})
+    return {.after = Time{} + *time.value};
   reject_value("--until", when,
                R"(a time such as "1.5s", the number of an event such as "1204", or "violation")");
 }
@@ -64,24 +65,39 @@ void check_folder_for_files(const std::string& folder) {
   }
 }
 
-// Prepares the copy beside its place, so that an error leaves nothing half-written.
-void copy_files(const std::vector<NodeId>& nodes, const World& world, const std::string& folder) {
-  const fs::path place = fs::path(followed(folder)) / "";
-  const std::string scratch = scratch_name(place.parent_path().string(), 0);
+// Fills an empty folder, or makes one. An error leaves nothing half-written. Returns the nodes that
+// have no live files.
+std::vector<NodeId> copy_files(const std::vector<NodeId>& nodes, const World& world, Time at,
+                               const std::string& folder) {
   std::error_code error;
+  const bool is_new = fs::create_directories(folder, error);
+  if (error) throw OutputError{ErrorCode::cannot_create, visible(folder) + ": " + error.message()};
+  std::vector<NodeId> failed;
   try {
     for (const NodeId node : nodes) {
-      const std::string own = scratch + "/" + world.name(node);
-      world.process(node).program()->copy_files(node, disk_moment_of(node, world), own + "/live",
-                                                own + "/synced");
+      const std::string own = folder + "/" + world.name(node);
+      if (!world.process(node).program()->copy_files(node, disk_moment_of(node, world, at),
+                                                     own + "/live", own + "/synced"))
+        failed.push_back(node);
     }
-    fs::rename(scratch, place.parent_path(), error);
-    if (error)
-      throw OutputError{ErrorCode::cannot_create, visible(folder) + ": " + error.message()};
   } catch (const OutputError&) {
-    fs::remove_all(scratch, error);
+    for (const NodeId node : nodes) fs::remove_all(folder + "/" + world.name(node), error);
+    if (is_new) fs::remove(folder, error);
     throw;
   }
+  return failed;
+}
+
+// Whether the programs, and the files that they have read so far, are those of the record.
+bool has_recorded_programs(const Repro& recorded, const World& world) {
+  ProgramReport report;
+  for (const NodeId node :
+       NodeSet::first(recorded.scenario.server_count() + recorded.scenario.client_count()).nodes())
+    world.process(node).add_to(report);
+  const std::vector read(report.read_files.begin(), report.read_files.end());
+  const bool has_same_digest = recorded.program_digest.empty() ||
+                               recorded.program_digest == programs_digest(recorded.scenario);
+  return has_same_digest && changed_program_files(recorded.program_files, read).empty();
 }
 
 // Looks at a stopped run, and prints what the options ask for.
@@ -106,27 +122,43 @@ class Look {
   NodeId at(const Stop& stop, const World& world) {
     Result result{.title = scenario_.name};
     add_place(stop, world, result);
-    if (arguments_.has("--files")) add_files(world, result);
-    add_nodes(world, result);
+    add_warnings(stop, world, result);
+    if (arguments_.has("--files")) add_files(world, stop.at, result);
+    add_nodes(world, stop.at, result);
     if (!arguments_.has("--gdb")) add_suggestions(stop, world, result);
     exit_code_ = show_result(result, arguments_, exit_code_);
     return chosen_ ? chosen_ : stop.node;
   }
 
  private:
-  void add_place(const Stop& stop, const World& world, Result& result) {
+  void add_place(const Stop& stop, const World& world, Result& result) const {
     const std::string time = to_microsecond_text(stop.at);
-    if (stop.event) {
+    const std::string next = stop.event ? names_.label(stop.node) + " " + stop.what : "";
+    if (!stop.event) {
+      result.headline = formatted("stopped at {}, after the last of {}", time,
+                                  counted(world.last_event().value, "event"));
+    } else if (point_.event) {
       result.headline =
-          formatted("stopped before event {} at {}: {} {}", with_commas(stop.event.value), time,
-                    names_.label(stop.node), stop.what);
+          formatted("stopped before event {} at {}: {}", with_commas(stop.event.value), time, next);
     } else {
-      result.headline = formatted("stopped at the end of the run, after event {} at {}",
-                                  with_commas(world.last_event().value), time);
+      result.headline = formatted("stopped at {}; next, at {}: {}", time,
+                                  to_microsecond_text(stop.next_at), next);
     }
     result.data = {{"time", stop.at - Time{}},
                    {"event", stop.event ? ResultCell(stop.event.value) : ResultCell()},
                    {"node", stop.node ? ResultCell(names_.of(stop.node)) : ResultCell()}};
+  }
+
+  void add_warnings(const Stop& stop, const World& world, Result& result) {
+    if (when_ == at_violation && !recorded_.step) {
+      result.notes.push_back(
+          {"no_step", "no single step shows this violation, so this is the moment of its verdict"});
+    }
+    if (!has_recorded_programs(recorded_, world)) {
+      result.warnings.push_back({"program_changed",
+                                 "a program has changed since the run was recorded, so this may be "
+                                 "another run"});
+    }
     const bool has_missed_step = when_ == at_violation && recorded_.step && !stop.event;
     if (has_missed_step || common_prefix(recorded_.prefixes, stop.prefixes).differs_at) {
       exit_code_ = ExitCode::diverged;
@@ -155,10 +187,16 @@ class Look {
                   option, chosen_ ? names_.of(chosen_) + " is none" : "this run has none")};
   }
 
-  void add_files(const World& world, Result& result) const {
+  void add_files(const World& world, Time at, Result& result) const {
     const std::string folder = arguments_.text("--files");
     const std::vector<NodeId> nodes = hosted_nodes(world, "--files");
-    copy_files(nodes, world, folder);
+    for (const NodeId node : copy_files(nodes, world, at, folder)) {
+      result.warnings.push_back(
+          {"no_live_files",
+           formatted("the program of {} has failed, and only what it had synced is "
+                     "left; --until violation stops before that",
+                     names_.of(node))});
+    }
     const std::string own =
         visible((fs::path(folder) / (chosen_ ? names_.of(chosen_) : "*")).string());
     result.next.push_back({"files", own + "/live, as the process sees them"});
@@ -170,14 +208,14 @@ class Look {
   }
 
   // A program that has told its stacks is of no use afterwards, so they come last.
-  void add_nodes(const World& world, Result& result) const {
+  void add_nodes(const World& world, Time at, Result& result) const {
     constexpr std::size_t max_summaries = 30;
     const bool wants_stacks = arguments_.has("--stacks");
     const std::vector<NodeId> nodes =
         wants_stacks ? hosted_nodes(world, "--stacks") : shown_nodes();
     std::vector<ResultRow> rows;
     for (const NodeId node : nodes) {
-      NodeReport report = report_on(node, world, names_);
+      NodeReport report = report_on(node, world, at, names_);
       if (chosen_) {
         result.listing += names_.label(node) + "\n" + details_text(report.details);
       } else if (wants_stacks || rows.size() < max_summaries) {
@@ -238,6 +276,8 @@ bool asks_for_stop(const Arguments& arguments) {
   refuse_both("--json", "--gdb", "");
   return asks;
 }
+
+bool stops_at_violation(const Arguments& arguments) { return when_of(arguments) == at_violation; }
 
 StoppedReplay replay_until(const Repro& recorded, const std::string& path,
                            const Arguments& arguments, Debugger* debugger) {

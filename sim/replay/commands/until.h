@@ -12,6 +12,7 @@ namespace ballast {
 
 // Whether the options ask for a stop. Throws UsageError if they do not go together.
 bool asks_for_stop(const Arguments& arguments);
+bool stops_at_violation(const Arguments& arguments);
 
 // Prints what the options ask for. With a debugger, the run then goes on, and this returns its
 // outcome. Otherwise it ends there, and this returns only the exit code. Throws InputError and

@@ -63,7 +63,8 @@ class InvariantsCheck final : public RunCheck {
                                   .at = here.at,
                                   .node = here.node,
                                   .witnesses = {here.event},
-                                  .promise = std::string(invariant.name)});
+                                  .promise = std::string(invariant.name),
+                                  .step = here.event});
   }
 
   std::vector<GroupInvariant> watched_;

@@ -126,6 +126,7 @@ class TermsCheck final : public RunCheck {
                                   run_.world.now(),
                                   b.origin.node,
                                   {a.origin.event, b.origin.event}});
+    report_.violations.back().step = run_.world.last_event();
   }
 
   std::vector<WatchedNode> nodes_;  // The index is the node's number.

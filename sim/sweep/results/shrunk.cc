@@ -152,6 +152,7 @@ ShrunkFiles shrunk_files(const ShrinkResult& shrunk, const std::string& path_ste
   if (story)
     files.story = violation_md(shrunk.scenario, *story, smallest_schedule_md(shrunk, path_stem));
   const Story* story_or_null = story ? &*story : nullptr;
+  files.repro = repro_json(shrunk.scenario, shrunk.outcome, story_or_null);
   files.page = recording.trace().left_out() > 0
                    ? page_run_around(shrunk.scenario, demands_of(shrunk.scenario), story_or_null)
                    : page_run(shrunk.scenario, outcome, story_or_null, recording);
@@ -169,9 +170,8 @@ std::optional<RecordedRun> record_shrunk(const ShrinkResult& shrunk, const Recor
       std::filesystem::remove_all(directory.place(draft));
       return std::nullopt;
     }
-    const ShrunkFiles files = shrunk_files_without_story(shrunk);
-    directory.write(draft + "/shrunk.json", files.scenario);
-    directory.write(draft + "/shrunk.repro.json", files.repro);
+    directory.write(draft + "/shrunk.json", shrunk_files_without_story(shrunk).scenario);
+    directory.copy(directory.place(draft + "/repro.json"), draft + "/shrunk.repro.json");
     // A relative path keeps the files identical across directories and shards.
     if (recorded.story) {
       directory.replace(

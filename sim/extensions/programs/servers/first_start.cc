@@ -244,7 +244,9 @@ bool find_executables_of_versions(const Scenario& scenario, NodeGroup& group, Re
   return good;
 }
 
-void set_survived_gaps(NodeGroup& group, const std::set<std::string>& gaps) {
+void keep_trial(NodeGroup& group, std::uint64_t digest, const std::set<std::string>& gaps) {
+  group.program->digest += digest;
+  settings_of(group.config)->trial_digest = digest;
   settings_of(group.config)->survived_gaps = gaps;
   for (NodeVariant& variant : group.variants) settings_of(variant.config)->survived_gaps = gaps;
 }
@@ -257,9 +259,11 @@ std::string trial_json(const Scenario& scenario) {
   w.begin_object();
   for (const NodeGroup& group : scenario.groups) {
     const Settings* settings = settings_of(group.config);
-    if (settings == nullptr || settings->survived_gaps.empty()) continue;
-    write_json(w.key(group.name),
+    if (settings == nullptr || settings->trial_digest == 0) continue;
+    w.key(group.name).begin_object().member("digest", to_hex(settings->trial_digest));
+    write_json(w.key("survived_gaps"),
                std::vector(settings->survived_gaps.begin(), settings->survived_gaps.end()));
+    w.end_object();
   }
   w.end_object();
   return json == "{}" ? "" : json;
@@ -269,8 +273,9 @@ void recall_trial(Scenario& scenario, const Value& trial) {
   for (NodeGroup& group : scenario.groups) {
     if (!group.program) continue;
     std::set<std::string> gaps;
-    for (const Value& each : get(trial, group.name).children) gaps.insert(each.text);
-    set_survived_gaps(group, gaps);
+    const Value& own = get(trial, group.name);
+    for (const Value& each : get(own, "survived_gaps").children) gaps.insert(each.text);
+    keep_trial(group, std::strtoull(get(own, "digest").text.c_str(), nullptr, 16), gaps);
   }
 }
 
@@ -298,8 +303,7 @@ std::optional<Duration> await_servers(Scenario& scenario, Reader& r) {
   for (NodeGroup& group : scenario.groups) {
     if (!group.program) continue;
     const ProgramReport& report = start.ready_report_of(group.name);
-    group.program->digest += digest_of_files(report.executed);
-    set_survived_gaps(group, report.survived_gaps);
+    keep_trial(group, digest_of_files(report.executed), report.survived_gaps);
     if (report.uses_udp) group.abilities.add(Ability::datagrams);
   }
   constexpr Duration unit{100'000'000};

@@ -177,6 +177,34 @@ def test_files_are_copied_both_live_and_as_far_as_they_are_synced(folder, is_kil
     assert error["code"] == "would_overwrite"
 
 
+def test_a_write_is_as_old_as_the_time_of_the_stop_says(folder):
+    (folder / "writer.py").write_text(WRITER)
+    record(server(f"{sys.executable} -S writer.py"), duration="60s")
+    assert copy_at("1s")[2] == {"file": "synced,"}
+    assert copy_at("59s")[2] == {"renamed": "synced,cached"}
+
+
+def test_a_server_that_has_failed_leaves_its_synced_files_in_an_existing_folder(folder):
+    (folder / "writer.py").write_text(WRITER.replace("1000)", "1); os.abort()"))
+    record(server(f"{sys.executable} -S writer.py"), code=1)
+    (folder / "private").mkdir(0o700)
+    told = stop("1h", "--files", "private")
+    assert [each["code"] for each in told["warnings"]] == ["no_live_files"]
+    assert [path.read_text() for path in folder.glob("private/n1/*/ballast/**/file")] == ["synced,"]
+    assert (folder / "private").stat().st_mode & 0o777 == 0o700
+    assert stop("violation", "--files", "before")["warnings"] == []
+
+
+@pytest.mark.parametrize("language", ["c", "python"])
+def test_a_stop_warns_of_a_program_that_has_changed(folder, language):
+    record(server(built(language)))
+    assert stop("1s")["warnings"] == stop("1h")["warnings"] == []
+    file, build, _, source = SERVERS[language]
+    (folder / file).write_text(source.replace("round %d", "round: %d").replace(".1", ".2"))
+    simulator.call(*build.split())
+    assert "program_changed" in [each["code"] for each in stop("1s", code=None)["warnings"]]
+
+
 def test_a_stop_makes_one_pass(folder):
     record(small_node("""
         if boots: print("booted", file=open("boots", "a"))
