@@ -5,6 +5,8 @@
 #include <numeric>
 #include <utility>
 
+#include "sim/base/assert.h"
+
 namespace ballast {
 namespace {
 
@@ -71,7 +73,9 @@ class Fitter {
  private:
   Matrix errors(const std::vector<FitParameters>& sets) const {
     Matrix all = model_(sets);
+    SIM_ASSERT(all.size() == sets.size(), "the model answers each set of parameters");
     for (Vector& values : all) {
+      SIM_ASSERT(values.size() == measured_.size(), "the model predicts each measurement");
       for (std::size_t i = 0; i < values.size(); ++i) values[i] = distance(values[i], measured_[i]);
     }
     return all;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "sim/base/assert.h"
 #include "sim/run/run.h"
 #include "sim/trials/interval.h"
 
@@ -85,6 +86,7 @@ class FrontierSearch {
         required_(required),
         seeds_(seeds),
         pool_(pool) {
+    SIM_ASSERT(lowest < highest, "the range of a frontier has two ends");
     while (step_ * 10 <= (highest - lowest) / lattice) step_ *= 10;
     frontier_.fresh_seeds = seeds.fresh_for_bounds();
   }
@@ -137,6 +139,7 @@ class FrontierSearch {
     while (high - low > step_) {
       std::int64_t middle = low + (high - low) / 2;
       middle = std::clamp((middle - lowest_) / step_ * step_ + lowest_, low + step_, high - 1);
+      SIM_ASSERT(low < middle && middle < high, "each probe narrows the range");
       (breaks_at(middle) == lowest_breaks ? low : high) = middle;
     }
     return lowest_breaks ? std::pair{high, low} : std::pair{low, high};
@@ -201,6 +204,8 @@ class FrontierSearch {
       const bool is_between = is_safer(holding, value) && is_safer(value, next);
       if (is_between && probe.violated > 0 && value % finer == 0) next = value;
     }
+    SIM_ASSERT(frontier_.probes.at(holding).violated == 0 && is_safer(holding, next),
+               "the bracket has a value that holds on its safe side");
     return next;
   }
 

@@ -149,6 +149,7 @@ std::vector<LineSearch::WantedRun> LineSearch::begin_round() {
 void LineSearch::add(const WantedRun& wanted, LoadRun run) {
   if (!run.trouble.empty() && (!trouble_ || run.violated > trouble_->violated))
     trouble_ = {wanted.load, wanted.seed, run.trouble, run.violated, run.ended};
+  SIM_ASSERT(!round_.empty(), "a run arrives within the round that has asked for it");
   planned_.at(wanted.load).runs.push_back(std::move(run));
 }
 
@@ -156,6 +157,7 @@ void LineSearch::end_round() {
   PointCriteria criteria{options_->metrics, options_->objective, light_.cost_of_faults,
                          !scenario_->faults.empty()};
   for (auto& [load, measured] : std::exchange(planned_, {})) {
+    SIM_ASSERT(!measured.runs.empty(), "a point rests on some runs");
     criteria.is_confirmation = measured.has_fresh_seeds;
     measured.point = point_of(load, measured.runs, criteria);
     measured_[load] = std::move(measured);
@@ -273,6 +275,7 @@ std::int64_t LineSearch::step_of(OfferedLoad load) const {
 }
 
 OfferedLoad LineSearch::moved(OfferedLoad load, std::int64_t steps) const {
+  SIM_ASSERT(!ladder_.empty(), "the ladder has a load");
   const std::int64_t step =
       std::clamp<std::int64_t>(step_of(load) + steps, 0, std::ssize(ladder_) - 1);
   return ladder_[static_cast<std::size_t>(step)];

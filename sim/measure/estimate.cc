@@ -4,6 +4,7 @@
 #include <bit>
 #include <vector>
 
+#include "sim/base/assert.h"
 #include "sim/base/fixed_math.h"
 #include "sim/base/wide.h"
 #include "sim/measure/student.h"
@@ -20,8 +21,8 @@ struct Deviations {
   Wide squares = 0;
 };
 
-// REQUIRES at least one value.
 Deviations deviations(std::span<const std::int64_t> values, unsigned bits) {
+  SIM_ASSERT(!values.empty(), "a mean needs a value");
   Deviations d;
   WideSigned sum = 0;
   for (const std::int64_t value : values) sum += value;
@@ -104,6 +105,7 @@ std::int64_t skewness_milli(std::span<const std::int64_t> values) {
 
 void widen_for_skewness(Estimate& e, std::int64_t skewness_milli) {
   if (e.standard_error == 0 || e.half_width == unbounded) return;
+  SIM_ASSERT(e.values > 1, "only several values have a standard error");
   const auto n = static_cast<Wide>(e.values);
   const auto skewness = static_cast<Wide>(skewness_milli < 0 ? -skewness_milli : skewness_milli);
   // The interval grows by (1 + 2 t^2) b + 20 / 3 t^3 b^2 standard errors, where b is a sixth of the
@@ -142,6 +144,7 @@ std::size_t mser(std::span<const std::int64_t> values) {
       least_over = n * n;
     }
   }
+  SIM_ASSERT(best <= values.size() / 2, "the warm-up is at most half of the values");
   return best;
 }
 

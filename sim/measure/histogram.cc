@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/assert.h"
 #include "sim/base/fixed_math.h"
 #include "sim/measure/estimate.h"
 
@@ -74,6 +75,7 @@ Duration Histogram::mean() const {
 }
 
 Duration Histogram::quantile(Ratio share) const {
+  SIM_ASSERT(share.numerator <= share.denominator, "a quantile is a share of the values");
   if (count_ == 0) return {};
   // The nearest rank, rounded up.
   const Wide product = static_cast<Wide>(count_) * share.numerator + (share.denominator - 1);
@@ -91,6 +93,7 @@ Duration Histogram::quantile(Ratio share) const {
 }
 
 std::int64_t Histogram::interpolated(Ratio share) const {
+  SIM_ASSERT(share.numerator <= share.denominator, "a quantile is a share of the values");
   if (count_ == 0) return 0;
   // Ranks are scaled by the denominator, because they can be fractional.
   const Wide rank = static_cast<Wide>(count_) * share.numerator;
@@ -154,6 +157,7 @@ std::uint64_t Histogram::share_up_to(std::int64_t fine) const {
       rank += static_cast<Wide>(buckets_[own]) << bits;
     }
   }
+  SIM_ASSERT(rank <= static_cast<Wide>(count_) << bits, "a share is at most the whole");
   return static_cast<std::uint64_t>(rank / count_);
 }
 

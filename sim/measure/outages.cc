@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "sim/base/assert.h"
 #include "sim/base/wide.h"
 
 namespace ballast {
@@ -23,6 +24,7 @@ const Outage* OutageTracker::record(RequestEvent event, Time at) {
     ++ongoing_->requests;
     return nullptr;
   }
+  SIM_ASSERT(open_ > 0 && ongoing_, "a request ends only after it has begun");
   --open_;
   if (event == RequestEvent::failed) {
     ++ongoing_->failures;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "sim/base/assert.h"
 #include "sim/base/fixed_math.h"
 #include "sim/measure/student.h"
 
@@ -18,6 +19,7 @@ WideSigned mean_of_values(std::span<const WideSigned> values) {
 
 // The margin that a share of so many requests would have if they were independent.
 WideSigned binomial_margin(WideSigned share, std::uint64_t requests, StandardErrors reach) {
+  SIM_ASSERT(requests > 0, "a share is one of some requests");
   const auto variance = static_cast<Wide>(share * (whole_share - share)) / requests;
   return WideSigned{fixed::square_root(variance)} * reach >> standard_error_bits;
 }
@@ -30,6 +32,7 @@ std::vector<WideSigned> linearised(std::span<const Quotient> parts) {
     total += static_cast<WideSigned>(each.total << fine_bits);
     weight += each.weight;
   }
+  SIM_ASSERT(weight > 0, "a ratio needs some weight");
   const WideSigned mean = total / weight;
   std::vector<WideSigned> values;
   for (const Quotient& each : parts) {
@@ -41,6 +44,7 @@ std::vector<WideSigned> linearised(std::span<const Quotient> parts) {
 }
 
 Margins margins_of(std::span<const WideSigned> values, Ratio confidence) {
+  SIM_ASSERT(!values.empty(), "margins lie around some values");
   // estimate() takes 64 bits, and needs some of them for a wide interval.
   const auto [least, greatest] = std::ranges::minmax(values);
   const WideSigned unit = ((greatest - least) >> 48) + 1;
@@ -56,6 +60,7 @@ Margins margins_of(std::span<const WideSigned> values, Ratio confidence) {
 }
 
 MetricEstimate estimate_mean(std::span<const WideSigned> values, Ratio confidence) {
+  SIM_ASSERT(!values.empty(), "a mean needs a value");
   MetricEstimate mean{values.size(), mean_of_values(values)};
   if (values.size() < min_runs_for_interval) return mean;
   const Margins margins = margins_of(values, confidence);
@@ -94,6 +99,7 @@ void OverRuns::add_latencies(std::uint64_t run, const Histogram& latencies) {
 }
 
 void OverRuns::add(const OverRuns& other) {
+  SIM_ASSERT(groups_.size() == other.groups_.size(), "both put each run into the same group");
   for (std::size_t g = 0; g < groups_.size(); ++g) {
     const RunGroup& more = other.groups_[g];
     for (std::size_t metric = 0; metric < more.sums.size(); ++metric)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/assert.h"
 #include "sim/base/random.h"
 
 namespace ballast {
@@ -51,6 +52,7 @@ void test_signs(std::span<const WideSigned> by_seed, Ratio confidence, Differenc
   const std::uint64_t rejected = rejected_of(bits, confidence);
   if (rejected == 0) return;
   const std::vector<WideSigned> means = subset_means(by_seed, bits);
+  SIM_ASSERT(2 * rejected <= means.size(), "the two rejected tails do not overlap");
   pair.estimate.low = means[rejected - 1];
   pair.estimate.high = means[means.size() - rejected];
   pair.is_significant = *pair.estimate.low > 0 || *pair.estimate.high < 0;
@@ -105,6 +107,8 @@ std::vector<Difference> differences(std::span<const std::vector<WideSigned>> val
     }
   }
   for (Difference& pair : all) {
+    SIM_ASSERT(values[pair.a].size() == values[pair.b].size(),
+               "alternatives are paired seed by seed");
     std::vector<WideSigned> by_seed;
     for (std::size_t i = 0; i < values[pair.a].size(); ++i) {
       by_seed.push_back(values[pair.a][i] - values[pair.b][i]);

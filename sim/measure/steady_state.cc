@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "sim/base/assert.h"
 #include "sim/base/text.h"
 
 namespace ballast {
@@ -72,6 +73,8 @@ void SteadyState::ended(std::uint64_t number, bool ok, Duration latency) {
   if (number >= most_) return;
   const std::size_t place = cell_of(number);
   Cell& cell = cells_[place];
+  SIM_ASSERT(number < began_ && cell.ended < cell_size(),
+             "each operation ends once, after it has begun");
   ++cell.ended;
   ++ended_;
   segments_[place / cells_per_segment].record(latency);
@@ -180,6 +183,7 @@ std::uint64_t SteadyState::correlation_time(const Batches& batches) const {
 
 SteadyState::Batches SteadyState::batches_of_size(std::size_t first, std::size_t full,
                                                   std::size_t cells) const {
+  SIM_ASSERT(first <= full && cells > 0, "the warm-up ends within the full cells");
   Batches batches;
   batches.cells = cells;
   batches.count = (full - first) / cells;
@@ -232,6 +236,7 @@ StatisticsReport SteadyState::report() const {
     settled = found.has_ended;
   }
   const Batches batches = batches_of(cut, full);
+  SIM_ASSERT(batches.first >= cut, "no batch reaches into the warm-up");
   report.cut = batches.first * cell_size();
   report.cut_until = batches.first < full ? cells_[batches.first].at : Time{};
   add_mean(batches, report);
@@ -310,6 +315,7 @@ void SteadyState::add_quantile(LatencyStatistic metric, std::size_t begin, std::
   if (reach >= at || reach >= whole - at) return;
   const std::int64_t up = all.interpolated({at + reach, whole}) - value;
   const std::int64_t down = value - all.interpolated({at - reach, whole});
+  SIM_ASSERT(up + down >= 0, "a greater share has no smaller quantile");
   e.mean = value;
   e.half_width = static_cast<std::uint64_t>(std::max(up, down));
   e.standard_error = static_cast<std::uint64_t>(static_cast<Wide>(e.half_width) * e.standard_error /

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/assert.h"
 #include "sim/base/fixed_math.h"
 #include "sim/base/wide.h"
 
@@ -42,6 +43,7 @@ std::uint64_t angle(std::uint64_t sine, std::uint64_t cosine) {
 // Abramowitz and Stegun, 26.7.3 and 26.7.4: finite sums in the powers of cos^2, where the tangent
 // of the angle is t / sqrt(degrees).
 std::uint64_t student_share(StandardErrors t, std::uint64_t degrees) {
+  SIM_ASSERT(degrees > 0, "Student's distribution needs a degree of freedom");
   const std::uint64_t n = std::min(degrees, max_degrees);
   const Wide square = static_cast<Wide>(t) * t;
   const Wide whole = static_cast<Wide>(n) << 2 * standard_error_bits;
@@ -62,6 +64,7 @@ std::uint64_t student_share(StandardErrors t, std::uint64_t degrees) {
 }
 
 StandardErrors student_quantile(Ratio confidence, std::uint64_t degrees) {
+  SIM_ASSERT(confidence.numerator < confidence.denominator, "no finite interval is certain");
   const auto wanted = static_cast<std::uint64_t>((static_cast<Wide>(confidence.numerator) << 60) /
                                                  confidence.denominator);
   StandardErrors low = 0;
