@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/assert.h"
 #include "sim/base/describe.h"
 #include "sim/base/sort.h"
 #include "sim/base/text.h"
@@ -143,18 +144,19 @@ std::string say_time(TimeUnit unit, Time at) {
   return std::string(name_of(unit)) + " " + std::to_string(at.ns);
 }
 
-std::vector<std::vector<std::uint32_t>> by_object(const History& history) {
+std::vector<OperationList> by_object(const History& history) {
   // Operations are large, so copy out their objects and read the history only once.
   std::vector<std::uint32_t> object_of;
   object_of.reserve(history.operations.size());
   std::vector<std::size_t> count(history.objects.size(), 0);
   for (const RecordedOperation& operation : history.operations) {
     object_of.push_back(operation.object);
+    SIM_ASSERT(operation.object < count.size(), "each object has a name");
     ++count[operation.object];
   }
-  std::vector<std::vector<std::uint32_t>> all(history.objects.size());
+  std::vector<OperationList> all(history.objects.size());
   for (std::size_t i = 0; i < all.size(); ++i) all[i].reserve(count[i]);
-  for (std::uint32_t i = 0; i < object_of.size(); ++i) all[object_of[i]].push_back(i);
+  for (const OperationIndex i : history.indexes()) all[object_of[i]].push_back(i);
   return all;
 }
 

@@ -9,6 +9,7 @@
 
 #include "sim/base/describe.h"
 #include "sim/base/time.h"
+#include "sim/history/index.h"
 #include "sim/history/model.h"
 #include "sim/history/values.h"
 
@@ -26,8 +27,9 @@ enum class Observed : std::uint8_t {
   unknown,  // it may take effect at any time after its call, or never
 };
 
-// Stands for a missing position or a missing index.
-constexpr std::uint32_t never = 0xFFFFFFFF;
+// Identifies an operation by its position in History::operations.
+using OperationIndex = Index<struct OperationTag>;
+using OperationList = std::vector<OperationIndex>;
 
 // An invocation with its completion. Operations that certainly did not happen are not recorded.
 struct RecordedOperation {
@@ -93,11 +95,14 @@ struct History {
   bool one_instant = false;     // all times are equal, so all operations overlap
   std::string untested_faults;  // A sentence on the faults during which nothing succeeded.
 
+  IndexRange<OperationIndex> indexes() const {
+    return history::indexes<OperationIndex>(operations.size());
+  }
   Word initial_of(std::uint32_t object) const {
     return object < initial.size() ? initial[object] : nil;
   }
   // REQUIRES all these operations to be on the same object.
-  Word initial_of(const std::vector<std::uint32_t>& on_one) const {
+  Word initial_of(const OperationList& on_one) const {
     return on_one.empty() ? nil : initial_of(operations[on_one.front()].object);
   }
 };
@@ -110,8 +115,7 @@ struct History {
   __builtin_prefetch(&operation.outcome);
 }
 [[gnu::always_inline]] inline void look_ahead(const History& history,
-                                              const std::vector<std::uint32_t>& operations,
-                                              std::size_t i) {
+                                              const OperationList& operations, std::size_t i) {
   constexpr std::size_t ahead = 32;
   if (i + ahead < operations.size()) fetch(history.operations[operations[i + ahead]]);
 }
@@ -152,7 +156,7 @@ inline Word left_by(const RecordedOperation& op) {
 }
 
 // The operations on each object, by call.
-std::vector<std::vector<std::uint32_t>> by_object(const History& history);
+std::vector<OperationList> by_object(const History& history);
 
 std::size_t count_processes(const History& history);
 

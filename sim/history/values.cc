@@ -71,7 +71,7 @@ std::vector<Word> Values::elements(Word w) const {
 }
 
 std::string Values::say(Word w) const {
-  if (w == nil) return "nothing";
+  if (w == nil) return std::string(name_of_nil_);
   if (w == unreadable) return "something nobody reads";
   if (is_text(w)) {
     const std::string quoted = json(w);

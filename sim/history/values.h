@@ -51,6 +51,8 @@ class Values {
   static Word list_of(std::size_t number) { return lists + static_cast<Word>(number); }
   std::vector<Word> elements(Word w) const;  // empty for nil and for integers
 
+  // Sets what say() calls nil, such as "0" or "[]". The text must outlive this object.
+  void name_nil(std::string_view name) { name_of_nil_ = name; }
   // Formats a value for messages: 5, "abc", [1 2 3], nothing.
   std::string say(Word w) const;
   // Like say(), but without the quotes around a text.
@@ -76,6 +78,7 @@ class Values {
 
   std::vector<Node> nodes_;
   PairTable table_;
+  std::string_view name_of_nil_ = "nothing";
 };
 
 }  // namespace ballast::history

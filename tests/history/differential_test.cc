@@ -2,7 +2,6 @@
 // optimisations were rare and affected only one kind each.
 #include <doctest/doctest.h>
 
-#include <numeric>
 #include <set>
 #include <string>
 
@@ -14,30 +13,6 @@
 
 namespace ballast::history {
 namespace {
-
-std::string to_text(const History& history) {
-  std::string text;
-  for (const RecordedOperation& op : history.operations) {
-    text += "  " + std::to_string(op.invoked.ns) + ".." +
-            (op.known() ? std::to_string(op.ended.ns) : "") + " by " + std::to_string(op.owner) +
-            ": " + say(op, history.values) + "\n";
-  }
-  return text;
-}
-
-// Uses the search even where a direct algorithm would decide.
-Linearizability searched(const History& history, Model model) {
-  if (model == Model::set) return judge(history, model);
-  std::vector<std::uint32_t> all(history.operations.size());
-  std::iota(all.begin(), all.end(), 0U);
-  const std::unique_ptr<AnySearch> search = make_search(history, model, all);
-  if (search->run(~std::uint64_t{0} >> 1, std::uint64_t{1} << 30) == SearchStatus::no) {
-    return Linearizability::no;
-  }
-  std::vector<std::uint8_t> marks;
-  REQUIRE(refute_witness(history, model, all, search->witness(), marks).empty());
-  return Linearizability::yes;
-}
 
 // Does the last piece first.
 class Backwards final : public Workers {
@@ -87,8 +62,7 @@ std::uint64_t undecided(Model model, const Shape& shape) {
   std::uint64_t count = 0;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     const History history = RandomHistory(model, shape, seed).make();
-    std::vector<std::uint32_t> all(history.operations.size());
-    std::iota(all.begin(), all.end(), 0U);
+    const OperationList all = by_object(history).front();
     count += decide_directly(history, model, all).answer == SearchStatus::running ? 1 : 0;
   }
   return count;
@@ -211,6 +185,20 @@ TEST_CASE("verdicts and costs do not depend on the scheduling of objects") {
   }
 }
 
+// These are too long for the plain search, and so have room for rarer patterns.
+TEST_CASE("a history that an object has produced is never accused") {
+  for (const Model model : {Model::reg, Model::cas_register, Model::kv, Model::queue, Model::lock,
+                            Model::counter, Model::append_list, Model::set}) {
+    CAPTURE(name_of(model));
+    for (std::uint64_t seed = 1; seed <= rounds(); ++seed) {
+      const Shape shape{24, 2 + seed % 4, 0, 2 + seed / 4 % 4, 0, true};
+      const History history = without_log(RandomHistory(model, shape, seed).make());
+      INFO("seed ", seed, "\n", to_text(history));
+      REQUIRE(judge(history, model) == Linearizability::yes);
+    }
+  }
+}
+
 TEST_CASE("a history whose log is known needs no search") {
   for (const Model model : {Model::reg, Model::cas_register, Model::queue, Model::lock,
                             Model::counter, Model::append_list, Model::fenced_lock}) {
@@ -238,6 +226,31 @@ TEST_CASE("queues are checked as the plain search checks them") {
                              Shape{10, 3, 0, 2, 4, true}, Shape{8, 8, 0, 4, 3, true}}) {
     compare(Model::queue, shape, 5'000'000);
     CHECK(undecided(Model::queue, shape) == 0);
+  }
+}
+TEST_CASE("unknown dequeues take the values in the order in which these must be gone") {
+  // Two unknown dequeues must take 1 and 2, before 3 is dequeued or before the queue is empty.
+  for (std::uint64_t seed = 1; seed <= rounds(); ++seed) {
+    Stream random(seed, Purpose::operation, 0);
+    History history;
+    history.objects = {""};
+    const auto add = [&](Action action, Word value, Observed outcome, std::uint64_t from) {
+      RecordedOperation& op = history.operations.emplace_back();
+      op.action = action;
+      op.outcome = outcome;
+      (action == Action::enqueue ? op.argument : op.result) = value;
+      op.invoked = Time{static_cast<std::int64_t>(from + random.below(10))};
+      op.ended = op.invoked + Duration{random.below(3) == 0 ? 15 : 1};
+    };
+    for (const Word value : {1, 2, 3}) add(Action::enqueue, value, Observed::ok, 0);
+    add(Action::dequeue, nil, Observed::unknown, 5);
+    add(Action::dequeue, 3, Observed::ok, 10);
+    add(Action::dequeue, nil, Observed::unknown, 15);
+    add(Action::dequeue, nil, Observed::refused, 20);
+    put_in_order(history);
+    INFO("seed ", seed, "\n", to_text(history));
+    REQUIRE((judge(history, Model::queue) == Linearizability::yes) ==
+            plainly_linearizable(history, Model::queue));
   }
 }
 TEST_CASE("locks are checked as the plain search checks them") {
@@ -292,8 +305,7 @@ TEST_CASE("the sums of a rising counter decide most histories as the plain searc
   for (std::uint64_t seed = 0; seed < rounds(); ++seed) {
     const Shape shape{.values = seed % 4, .wrong = 6, .answers = true};
     const History history = RandomHistory(Model::counter, shape, seed).make();
-    std::vector<std::uint32_t> all(history.operations.size());
-    std::iota(all.begin(), all.end(), 0U);
+    const OperationList all = by_object(history).front();
     const Direct direct = linearize_rising_counter(history, all);
     if (direct.answer == SearchStatus::running) continue;
     INFO(to_text(history));
@@ -334,7 +346,7 @@ TEST_CASE("a rising counter with a hundred unanswered additions seldom needs the
       history.operations.push_back(op);
     }
     put_in_order(history);
-    const std::vector<std::uint32_t> all = by_object(history).front();
+    const OperationList all = by_object(history).front();
     proved += linearize_rising_counter(history, all).answer == SearchStatus::yes;
 
     // No choice of additions explains a sum above their total.

@@ -11,6 +11,7 @@
 
 #include "sim/base/random.h"
 #include "sim/history/linearizability/check.h"
+#include "sim/history/linearizability/verify.h"
 #include "sim/history/sequential_object.h"
 
 namespace ballast::history {
@@ -56,6 +57,35 @@ inline Linearizability judge(const History& history, Model model) {
   LinearizabilityCheck check(history, model, {});
   check.finish();
   return check.answer();
+}
+
+// Returns the indexes with these numbers.
+template <class I = OperationIndex>
+std::vector<I> numbered(std::initializer_list<std::size_t> numbers) {
+  return {numbers.begin(), numbers.end()};
+}
+
+inline std::string to_text(const History& history) {
+  std::string text;
+  for (const RecordedOperation& op : history.operations) {
+    text += "  " + std::to_string(op.invoked.ns) + ".." +
+            (op.known() ? std::to_string(op.ended.ns) : "") + " by " + std::to_string(op.owner) +
+            ": " + say(op, history.values) + "\n";
+  }
+  return text;
+}
+
+// Uses the search even where a direct algorithm would decide. The answer is `unknown` if the
+// verifier rejects the order that it has found.
+inline Linearizability searched(const History& history, Model model, Pruning pruning = {}) {
+  if (model == Model::set) return judge(history, model);
+  const OperationList all = by_object(history).front();
+  const std::unique_ptr<AnySearch> search = make_search(history, model, all, {.pruning = pruning});
+  if (search->run(~std::uint64_t{0} >> 1, std::uint64_t{1} << 30) == SearchStatus::no)
+    return Linearizability::no;
+  std::vector<std::uint8_t> marks;
+  const bool is_verified = refute_witness(history, model, all, search->witness(), marks).empty();
+  return is_verified ? Linearizability::yes : Linearizability::unknown;
 }
 
 struct Shape {

@@ -15,10 +15,16 @@ enum class Fate : std::uint8_t {
   unknown,  // it may have committed; what it read is not known
 };
 
+// These are positions in the vectors of a TransactionHistory.
+using TransactionIndex = Index<struct TransactionTag>;
+using MicroIndex = Index<struct MicroTag>;
+using KeyIndex = Index<struct KeyTag>;
+using TransactionList = std::vector<TransactionIndex>;
+
 // A read or a write of one key.
 struct MicroOp {
   Word value = nil;  // of a read: what it returned, nil for nothing at all
-  std::uint32_t key = 0;
+  KeyIndex key;
   bool is_write = false;
 };
 
@@ -48,7 +54,14 @@ struct TransactionHistory {
   bool one_instant = false;     // whether all times are equal
   std::string untested_faults;  // A sentence on the faults during which nothing succeeded.
 
-  Word initially(std::uint32_t key) const { return initial.empty() ? nil : initial[key]; }
+  Word initially(KeyIndex key) const { return initial.empty() ? nil : initial[key]; }
+  IndexRange<TransactionIndex> indexes() const {
+    return history::indexes<TransactionIndex>(transactions.size());
+  }
+  IndexRange<MicroIndex> micro_indexes(const Transaction& t) const {
+    return {MicroIndex(t.first), MicroIndex(t.first + t.count)};
+  }
+  IndexRange<KeyIndex> key_indexes() const { return history::indexes<KeyIndex>(keys.size()); }
   const MicroOp* begin_of(const Transaction& t) const { return micro_ops.data() + t.first; }
   const MicroOp* end_of(const Transaction& t) const { return micro_ops.data() + t.first + t.count; }
 };

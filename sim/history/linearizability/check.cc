@@ -13,7 +13,7 @@ LinearizabilityCheck::LinearizabilityCheck(const History& history, Model model, 
     : history_(history), model_(model), limits_(limits) {
   logged_ = std::any_of(history.operations.begin(), history.operations.end(),
                         [](const RecordedOperation& op) { return op.slot != never; });
-  std::vector<std::vector<std::uint32_t>> operations = by_object(history);
+  std::vector<OperationList> operations = by_object(history);
   for (std::uint32_t object = 0; object < operations.size(); ++object) {
     ObjectVerdict verdict;
     verdict.object = object;
@@ -26,8 +26,7 @@ LinearizabilityCheck::LinearizabilityCheck(const History& history, Model model, 
 }
 
 void LinearizabilityCheck::conclude(std::uint32_t object, SearchStatus answer,
-                                    std::vector<std::uint32_t> witness,
-                                    std::vector<std::uint8_t>& marks) {
+                                    OperationList witness, std::vector<std::uint8_t>& marks) {
   ObjectVerdict& verdict = verdicts_[object];
   if (answer == SearchStatus::no) verdict.answer = Linearizability::no;
   if (answer != SearchStatus::yes) return;
@@ -36,7 +35,7 @@ void LinearizabilityCheck::conclude(std::uint32_t object, SearchStatus answer,
 }
 
 // Declares the object linearizable if the verifier accepts the witness. No other code does so.
-bool LinearizabilityCheck::accept(std::uint32_t object, std::vector<std::uint32_t> witness,
+bool LinearizabilityCheck::accept(std::uint32_t object, OperationList witness,
                                   std::vector<std::uint8_t>& marks) {
   ObjectVerdict& verdict = verdicts_[object];
   if (!refute_witness(history_, model_, verdict.operations, witness, marks).empty()) return false;
@@ -48,7 +47,7 @@ bool LinearizabilityCheck::accept(std::uint32_t object, std::vector<std::uint32_
 // Whether the order of the log, where there is one, is a linearization.
 bool LinearizabilityCheck::by_log(std::uint32_t object, std::vector<std::uint8_t>& marks) {
   if (!logged_) return false;
-  std::optional<std::vector<std::uint32_t>> witness =
+  std::optional<OperationList> witness =
       witness_by_log(history_, model_, verdicts_[object].operations);
   if (!witness) return false;
   return accept(object, std::move(*witness), marks);
@@ -77,6 +76,7 @@ void LinearizabilityCheck::turn(Pending& pending, std::uint64_t share,
   const std::uint64_t before = pending.search->nodes();
   std::uint64_t nodes = turn_length_;
   if (limits_.nodes > 0) nodes = std::min(nodes, limits_.nodes - before);
+  SIM_ASSERT(nodes > 0, "each turn may take a step");
   const SearchStatus answer = pending.search->run(nodes, budget);
   pending.peak = pending.search->bytes();
   pending.bytes = pending.peak;
@@ -87,8 +87,7 @@ void LinearizabilityCheck::turn(Pending& pending, std::uint64_t share,
   pending.over = answer != SearchStatus::running || used_up;
   if (!pending.over) return;
   conclude(pending.object, answer,
-           answer == SearchStatus::yes ? pending.search->witness() : std::vector<std::uint32_t>{},
-           marks);
+           answer == SearchStatus::yes ? pending.search->witness() : OperationList{}, marks);
   pending.search.reset();
   pending.bytes = 0;
 }
@@ -109,6 +108,7 @@ class LinearizabilityCheck::Turns final : public Work {
 std::uint64_t LinearizabilityCheck::turns(Workers& workers) {
   const std::size_t many = std::min(max_at_once, pending_.size() - next_);
   const std::uint64_t left = limits_.bytes > held_bytes_ ? limits_.bytes - held_bytes_ : 0;
+  SIM_ASSERT(many > 0, "a round has an object left");
   const bool alone = pending_.size() == 1 && held_bytes_ == pending_[0].bytes;
   marks_.resize(std::max(marks_.size(), workers.count()));
   Turns work(*this, left / many);

@@ -15,9 +15,9 @@ namespace ballast::history {
 struct ObjectVerdict {
   std::uint32_t object = 0;
   Linearizability answer = Linearizability::unknown;
-  std::vector<std::uint32_t> operations;  // on this object, by call
-  std::vector<std::uint32_t> witness;     // yes: a linearization, which was verified
-  std::uint64_t nodes = 0;                // configurations that the search went through
+  OperationList operations;  // on this object, by call
+  OperationList witness;     // yes: a linearization, which was verified
+  std::uint64_t nodes = 0;   // configurations that the search went through
 };
 
 // Checks a history incrementally. Objects are searched in turns of growing length, so a hard object
@@ -66,10 +66,9 @@ class LinearizabilityCheck {
   static constexpr std::uint64_t longest_turn = std::uint64_t{1} << 18;  // keeps deadlines accurate
 
   class Turns;
-  void conclude(std::uint32_t object, SearchStatus answer, std::vector<std::uint32_t> witness,
+  void conclude(std::uint32_t object, SearchStatus answer, OperationList witness,
                 std::vector<std::uint8_t>& marks);
-  bool accept(std::uint32_t object, std::vector<std::uint32_t> witness,
-              std::vector<std::uint8_t>& marks);
+  bool accept(std::uint32_t object, OperationList witness, std::vector<std::uint8_t>& marks);
   bool without_search(std::uint32_t object, std::vector<std::uint8_t>& marks);
   bool by_log(std::uint32_t object, std::vector<std::uint8_t>& marks);
   void turn(Pending& pending, std::uint64_t share, std::vector<std::uint8_t>& marks);

@@ -1,89 +1,97 @@
-// The set of configurations that a search has visited. A configuration is a position, a state and
-// the operations that have taken effect.
+// The configurations that a search has visited; see Rule::visited_configurations.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <span>
 #include <vector>
 
+#include "sim/history/linearizability/object.h"
 #include "sim/history/linearizability/used_sets.h"
 
 namespace ballast::history {
 
-// Lowe's cache of configurations, kept as an antichain. A configuration subsumes another if it has
-// used a subset of the other's unknown operations, because it still has all the same options.
-class Configurations {
- public:
-  // `words` is the length of the bit set of open operations.
-  explicit Configurations(std::uint32_t words) : words_(words), heads_(64, none) {}
+// All that decides how a search can go on. Each known operation that returns before the position
+// has taken effect.
+struct Configuration {
+  Position position;
+  StateIndex state;
+  std::span<const std::uint64_t> done;  // See OpenSteps::done().
+  UsedSet used;
+};
 
-  // Returns false if this configuration, or one that subsumes it, is already present.
-  bool add(std::uint32_t position, std::uint32_t state, const std::uint64_t* done,
-           std::uint32_t used, const UsedSets& sets) {
-    if (count_ * 2 >= heads_.size()) grow();
-    const std::uint64_t place = std::uint64_t{position} << 32 | state;
-    std::size_t at = hash(place, done) & (heads_.size() - 1);
-    while (heads_[at] != none && !is_at(heads_[at], place, done)) {
-      at = (at + 1) & (heads_.size() - 1);
+// A hash table with open addressing. The configurations that differ only in `used` share a slot,
+// and form a list.
+class VisitedConfigurations {
+ public:
+  // `words` is the length of each Configuration::done. `skips_supersets` is
+  // Rule::fewer_unknown_used.
+  VisitedConfigurations(std::size_t words, bool skips_supersets)
+      : words_(words), skips_supersets_(skips_supersets), slots_(64) {}
+
+  // Returns false, and adds nothing, if a visited configuration makes this one needless.
+  bool add(const Configuration& fresh, const UsedSets& sets) {
+    if (taken_slots_ * 2 >= slots_.size()) grow();
+    const std::uint64_t key = std::uint64_t{fresh.position} << 32 | fresh.state;
+    std::size_t at = home_of(key, fresh.done);
+    while (slots_[at].exists() &&
+           (key_of(slots_[at]) != key || !std::ranges::equal(done_of(slots_[at]), fresh.done))) {
+      at = (at + 1) & (slots_.size() - 1);
     }
-    for (std::uint32_t entry = heads_[at]; entry != none; entry = next_of(entry)) {
+    for (Entry entry = slots_[at]; entry.exists(); entry = next_of(entry)) {
       ++comparisons_;
-      if (sets.within(used_of(entry), used)) return false;
+      const UsedSet used = used_of(entry);
+      if (skips_supersets_ ? sets.within(used, fresh.used) : used == fresh.used) return false;
     }
-    if (heads_[at] == none) ++count_;
-    const auto entry = static_cast<std::uint32_t>(entries_.size() / stride());
-    entries_.push_back(place);
-    entries_.push_back(std::uint64_t{used} << 32 | heads_[at]);
-    entries_.insert(entries_.end(), done, done + words_);
-    heads_[at] = entry;
+    if (!slots_[at].exists()) ++taken_slots_;
+    const Entry entry(entries_.size() / stride());
+    entries_.push_back(key);
+    entries_.push_back(std::uint64_t{fresh.used} << 32 | slots_[at]);
+    entries_.insert(entries_.end(), fresh.done.begin(), fresh.done.end());
+    slots_[at] = entry;
     return true;
   }
 
   std::uint64_t comparisons() const { return comparisons_; }
-  std::uint64_t bytes() const { return entries_.capacity() * 8 + heads_.capacity() * 4; }
+  std::uint64_t bytes() const { return entries_.capacity() * 8 + slots_.capacity() * 4; }
   // The extra bytes that the next add() may need while it reallocates.
   std::uint64_t growth() const {
     return (entries_.size() == entries_.capacity() ? entries_.capacity() * 16 : 0) +
-           (count_ * 2 + 2 >= heads_.size() ? heads_.size() * 8 : 0);
+           (taken_slots_ * 2 + 2 >= slots_.size() ? slots_.size() * 8 : 0);
   }
 
  private:
-  static constexpr std::uint32_t none = 0xFFFFFFFF;
-
+  // An entry is a row of words: the position with the state, `used` with the next entry of the same
+  // slot, and then `done`.
+  using Entry = Index<struct EntryTag>;
   std::size_t stride() const { return words_ + 2; }
-  const std::uint64_t* entry_at(std::uint32_t entry) const {
-    return entries_.data() + entry * stride();
-  }
-  std::uint32_t next_of(std::uint32_t entry) const {
-    return static_cast<std::uint32_t>(entry_at(entry)[1]);
-  }
-  std::uint32_t used_of(std::uint32_t entry) const {
-    return static_cast<std::uint32_t>(entry_at(entry)[1] >> 32);
-  }
-  bool is_at(std::uint32_t entry, std::uint64_t place, const std::uint64_t* done) const {
-    const std::uint64_t* words = entry_at(entry);
-    return words[0] == place && std::equal(done, done + words_, words + 2);
-  }
-  std::uint64_t hash(std::uint64_t place, const std::uint64_t* done) const {
-    std::uint64_t h = mix(place);
-    for (std::uint32_t i = 0; i < words_; ++i) h = mix(h ^ done[i]);
-    return h;
+  const std::uint64_t* row_of(Entry entry) const { return entries_.data() + entry * stride(); }
+  std::uint64_t key_of(Entry entry) const { return row_of(entry)[0]; }
+  UsedSet used_of(Entry entry) const { return UsedSet(row_of(entry)[1] >> 32); }
+  Entry next_of(Entry entry) const { return Entry(row_of(entry)[1] & never); }
+  std::span<const std::uint64_t> done_of(Entry entry) const { return {row_of(entry) + 2, words_}; }
+
+  std::size_t home_of(std::uint64_t key, std::span<const std::uint64_t> done) const {
+    std::uint64_t hash = mix(key);
+    for (const std::uint64_t word : done) hash = mix(hash ^ word);
+    return hash & (slots_.size() - 1);
   }
   void grow() {
-    std::vector<std::uint32_t> old(heads_.size() * 2, none);
-    old.swap(heads_);
-    for (const std::uint32_t entry : old) {
-      if (entry == none) continue;
-      const std::uint64_t* words = entry_at(entry);
-      std::size_t at = hash(words[0], words + 2) & (heads_.size() - 1);
-      while (heads_[at] != none) at = (at + 1) & (heads_.size() - 1);
-      heads_[at] = entry;
+    std::vector<Entry> old(slots_.size() * 2);
+    old.swap(slots_);
+    for (const Entry entry : old) {
+      if (!entry.exists()) continue;
+      std::size_t at = home_of(key_of(entry), done_of(entry));
+      while (slots_[at].exists()) at = (at + 1) & (slots_.size() - 1);
+      slots_[at] = entry;
     }
   }
 
-  std::uint32_t words_;
-  std::vector<std::uint64_t> entries_;  // place; used and next of the same place; done
-  std::vector<std::uint32_t> heads_;    // by hash: the last entry of a place
-  std::size_t count_ = 0;               // places
+  std::size_t words_;
+  bool skips_supersets_;
+  std::vector<std::uint64_t> entries_;
+  std::vector<Entry> slots_;  // Each has the newest entry of its list.
+  std::size_t taken_slots_ = 0;
   std::uint64_t comparisons_ = 0;
 };
 

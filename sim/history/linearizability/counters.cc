@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "sim/base/assert.h"
 #include "sim/history/linearizability/direct.h"
 
 namespace ballast::history {
@@ -44,9 +45,9 @@ class Bounds {
 };
 
 // Whether no sum can overflow.
-bool is_small(const History& history, const std::vector<std::uint32_t>& operations, Word first) {
+bool is_small(const History& history, const OperationList& operations, Word first) {
   auto magnitude = static_cast<std::uint64_t>(first < 0 ? -first : first);
-  for (const std::uint32_t index : operations) {
+  for (const OperationIndex index : operations) {
     const RecordedOperation& op = history.operations[index];
     if (op.action != Action::add) continue;
     magnitude += static_cast<std::uint64_t>(op.argument < 0 ? -op.argument : op.argument);
@@ -59,18 +60,18 @@ bool is_small(const History& history, const std::vector<std::uint32_t>& operatio
 struct SeenSums {
   Word before;
   Word after;
-  std::uint32_t operation;
+  OperationIndex operation;
   // This is the earliest return of this operation and all that follow it.
   std::uint32_t earliest_return = never;
   Word gap = 0;  // Unknown additions must account for this much since the previous operation.
   std::size_t candidates = 0;  // So many unknown additions were called in time for the gap.
-  std::vector<std::uint32_t> filling = {};
+  OperationList filling = {};
 };
 
 // Counts the candidates of each gap. Returns false if some gap and those before it need more than
 // all their candidates add. `unknown` is ordered by call.
 bool count_candidates(const History& history, std::vector<SeenSums>& answered,
-                      const std::vector<std::uint32_t>& unknown) {
+                      const OperationList& unknown) {
   std::size_t called = 0;
   Word surplus = 0;
   for (SeenSums& each : answered) {
@@ -88,14 +89,14 @@ bool count_candidates(const History& history, std::vector<SeenSums>& answered,
 
 // Moves unknown additions that sum to the gap, and were called in time, to its filling. Returns
 // false if there are none. It prefers those at the front of `unknown`.
-bool fill_gap(const History& history, SeenSums& seen, std::vector<std::uint32_t>& unknown) {
-  const auto amount_of = [&](std::uint32_t addition) {
+bool fill_gap(const History& history, SeenSums& seen, OperationList& unknown) {
+  const auto amount_of = [&](OperationIndex addition) {
     return static_cast<std::size_t>(history.operations[addition].argument);
   };
   const auto wanted = static_cast<std::size_t>(seen.gap);
   // For each sum, this holds the last addition of some subset that has this sum.
-  std::vector<std::uint32_t> last_addition(wanted + 1, never);
-  for (const std::uint32_t each : unknown) {
+  OperationList last_addition(wanted + 1);
+  for (const OperationIndex each : unknown) {
     if (last_addition[wanted] != never) break;
     if (history.operations[each].called > seen.earliest_return) continue;
     for (std::size_t sum = wanted; sum >= amount_of(each); --sum) {
@@ -108,6 +109,7 @@ bool fill_gap(const History& history, SeenSums& seen, std::vector<std::uint32_t>
   seen.filling.clear();
   for (std::size_t sum = wanted; sum > 0; sum -= amount_of(seen.filling.back())) {
     seen.filling.push_back(last_addition[sum]);
+    SIM_ASSERT(seen.filling.back().exists(), "what is left of a reachable sum is reachable");
     std::erase(unknown, seen.filling.back());
   }
   return true;
@@ -116,9 +118,9 @@ bool fill_gap(const History& history, SeenSums& seen, std::vector<std::uint32_t>
 // Fills the gaps one by one. If the others have left nothing for a gap, it chooses first in the
 // next attempt. A gap that cannot be filled even then refutes the history.
 SearchStatus fill_greedily(const History& history, std::vector<SeenSums*> gaps,
-                           const std::vector<std::uint32_t>& unknown, Word attempts) {
+                           const OperationList& unknown, Word attempts) {
   for (Word attempt = 0; attempt < attempts; ++attempt) {
-    std::vector<std::uint32_t> left = unknown;
+    OperationList left = unknown;
     auto gap = gaps.begin();
     while (gap != gaps.end() && fill_gap(history, **gap, left)) ++gap;
     if (gap == gaps.end()) return SearchStatus::yes;
@@ -130,7 +132,7 @@ SearchStatus fill_greedily(const History& history, std::vector<SeenSums*> gaps,
 
 // Shares the unknown additions, which are ordered by call, among the gaps.
 SearchStatus fill_gaps(const History& history, std::vector<SeenSums>& answered,
-                       std::vector<std::uint32_t> unknown) {
+                       OperationList unknown) {
   if (!count_candidates(history, answered, unknown)) return SearchStatus::no;
   // These bound the work. Beyond them, the search takes over, which does not mind large amounts.
   constexpr Word max_attempts = 32;
@@ -154,20 +156,19 @@ SearchStatus fill_gaps(const History& history, std::vector<SeenSums>& answered,
   std::ranges::stable_sort(
       gaps, {}, [](const SeenSums* each) { return std::tuple(each->candidates, each->gap); });
   std::ranges::stable_sort(unknown, {},
-                           [&](std::uint32_t each) { return -history.operations[each].argument; });
+                           [&](OperationIndex each) { return -history.operations[each].argument; });
   return fill_greedily(history, std::move(gaps), unknown, attempts);
 }
 
 }  // namespace
 
-Direct linearize_rising_counter(const History& history,
-                                const std::vector<std::uint32_t>& operations) {
+Direct linearize_rising_counter(const History& history, const OperationList& operations) {
   const Word initial = history.initial_of(operations);
   const Word first = initial == nil ? 0 : initial;
   if (!is_small(history, operations, first)) return {};
   std::vector<SeenSums> answered;
-  std::vector<std::uint32_t> unknown;
-  for (const std::uint32_t each : operations) {
+  OperationList unknown;
+  for (const OperationIndex each : operations) {
     const RecordedOperation& op = history.operations[each];
     const bool adds = op.action == Action::add;
     if (adds && (op.argument <= 0 || (op.known() && op.result == nil))) return {};
@@ -176,7 +177,7 @@ Direct linearize_rising_counter(const History& history,
     if (op.known()) answered.push_back({seen - (adds ? op.argument : 0), seen, each});
     if (!op.known() && adds) unknown.push_back(each);
   }
-  const auto call_of = [&](std::uint32_t each) { return history.operations[each].called; };
+  const auto call_of = [&](OperationIndex each) { return history.operations[each].called; };
   std::ranges::stable_sort(unknown, {}, call_of);
   std::ranges::stable_sort(answered, {}, [&](const SeenSums& each) {
     return std::tuple(each.after, each.before, call_of(each.operation));
@@ -192,7 +193,7 @@ Direct linearize_rising_counter(const History& history,
   if (const SearchStatus filled = fill_gaps(history, answered, std::move(unknown));
       filled != SearchStatus::yes)
     return {filled, {}, {}};
-  std::vector<std::uint32_t> order;
+  OperationList order;
   for (const SeenSums& each : answered) {
     order.insert(order.end(), each.filling.begin(), each.filling.end());
     order.push_back(each.operation);
@@ -200,19 +201,19 @@ Direct linearize_rising_counter(const History& history,
   return Direct::yes(std::move(order));
 }
 
-Direct refute_counter(const History& history, const std::vector<std::uint32_t>& operations) {
+Direct refute_counter(const History& history, const OperationList& operations) {
   const Word initial = history.initial_of(operations);
   const Word first = initial == nil ? 0 : initial;
   if (!is_small(history, operations, first)) return {};
   const Object object = make_object(history, operations);
   // For each read: the completed additions and the bounds at the time of its call.
-  std::vector<Sums> over_before(object.steps.size());
-  std::vector<Bounds> bounds_before(object.steps.size(), Bounds(first));
+  ByIndex<StepIndex, Sums> over_before(object.steps.size());
+  ByIndex<StepIndex, Bounds> bounds_before(object.steps.size(), Bounds(first));
   Sums over;
   Sums begun;
   Bounds bounds(first);
   for (const ObjectEvent& event : object.events) {
-    const RecordedOperation& op = history.operations[object.steps[event.step].operation];
+    const RecordedOperation& op = object.operation(event.step);
     if (op.action == Action::add) {
       (event.is_return ? over : begun).add(op.argument);
     } else if (!event.is_return) {

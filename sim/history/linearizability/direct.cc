@@ -6,17 +6,17 @@
 
 namespace ballast::history {
 
-Direct linearize_consensus(const History& history, const std::vector<std::uint32_t>& operations) {
+Direct linearize_consensus(const History& history, const OperationList& operations) {
   const auto answered = std::ranges::find_if(
-      operations, [&](std::uint32_t each) { return history.operations[each].known(); });
+      operations, [&](OperationIndex each) { return history.operations[each].known(); });
   if (answered == operations.end() || history.initial_of(operations) != nil) return {};
   const Word decision = history.operations[*answered].result;
-  const auto winner = std::ranges::find_if(operations, [&](std::uint32_t each) {
+  const auto winner = std::ranges::find_if(operations, [&](OperationIndex each) {
     return history.operations[each].argument == decision;
   });
   if (winner == operations.end() || decision == nil) return {};
-  std::vector<std::uint32_t> order{*winner};
-  for (const std::uint32_t each : operations) {
+  OperationList order{*winner};
+  for (const OperationIndex each : operations) {
     const RecordedOperation& op = history.operations[each];
     if (!op.known()) continue;
     if (op.result != decision || op.returned < history.operations[*winner].called) return {};
@@ -25,8 +25,7 @@ Direct linearize_consensus(const History& history, const std::vector<std::uint32
   return Direct::yes(std::move(order));
 }
 
-Direct decide_directly(const History& history, Model model,
-                       const std::vector<std::uint32_t>& operations) {
+Direct decide_directly(const History& history, Model model, const OperationList& operations) {
   switch (model) {
     case Model::reg:
     case Model::cas_register:

@@ -12,8 +12,8 @@ namespace {
 
 class AnomalySearch {
  public:
-  AnomalySearch(const History& history, Model model, const std::vector<std::uint32_t>& all,
-                std::uint32_t stuck, const Participants& who)
+  AnomalySearch(const History& history, Model model, const OperationList& all, OperationIndex stuck,
+                const Participants& who)
       : history_(history), model_(model), all_(all), op_(history.operations[stuck]), who_(who) {}
 
   Headline find() const {
@@ -42,7 +42,7 @@ class AnomalySearch {
   template <class Test>
   Ops others(const Test& test) const {
     Ops found;
-    for (const std::uint32_t index : all_) {
+    for (const OperationIndex index : all_) {
       const Op& each = history_.operations[index];
       if (&each != &op_ && test(each)) found.push_back(&each);
     }
@@ -430,7 +430,7 @@ class AnomalySearch {
   Headline named(ObjectAnomaly anomaly, std::string text, Ops proof) const {
     proof.push_back(&op_);
     Headline headline{anomaly, std::move(text), {}};
-    for (const std::uint32_t index : all_) {
+    for (const OperationIndex index : all_) {
       if (std::count(proof.begin(), proof.end(), &history_.operations[index]) > 0) {
         headline.operations.push_back(index);
       }
@@ -445,8 +445,7 @@ class AnomalySearch {
       return who_.client(op) + " " + what + (server.empty() ? "" : preposition + server);
     };
     if (op.outcome == Observed::ok) {
-      const bool is_empty_list = model_ == Model::append_list && op.result == nil;
-      const std::string result = is_empty_list ? "[]" : who_.value(op.result);
+      const std::string result = who_.value(op.result);
       if (op.action == Action::read) return by("read " + result, " from ");
       if (op.action == Action::dequeue) return by("dequeued " + result, " from ");
       if (op.action == Action::acquire) {
@@ -489,7 +488,7 @@ class AnomalySearch {
 
   const History& history_;
   Model model_;
-  const std::vector<std::uint32_t>& all_;
+  const OperationList& all_;
   const Op& op_;  // the stuck operation
   const Participants& who_;
 };
@@ -500,8 +499,8 @@ std::string Participants::client(const RecordedOperation& op) const {
   return say_process(op.process, history_.values);
 }
 
-Headline headline_of(const History& history, Model model, const std::vector<std::uint32_t>& all,
-                     std::uint32_t stuck, const Participants& participants) {
+Headline headline_of(const History& history, Model model, const OperationList& all,
+                     OperationIndex stuck, const Participants& participants) {
   return AnomalySearch(history, model, all, stuck, participants).find();
 }
 

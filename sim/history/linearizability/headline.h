@@ -64,12 +64,12 @@ struct Headline {
   ObjectAnomaly anomaly = ObjectAnomaly::unnamed;
   // "c2 read 0 from n3, 243 ms after n1 had acknowledged write 1"
   std::string text;
-  std::vector<std::uint32_t> operations;  // These operations prove the anomaly.
+  OperationList operations;  // These operations prove the anomaly.
 };
 
 // `all` lists the operations of one object, and no order explains the operation `stuck` among them.
 // An anomaly gets its name only if the listed operations prove it.
-Headline headline_of(const History& history, Model model, const std::vector<std::uint32_t>& all,
-                     std::uint32_t stuck, const Participants& participants);
+Headline headline_of(const History& history, Model model, const OperationList& all,
+                     OperationIndex stuck, const Participants& participants);
 
 }  // namespace ballast::history

@@ -16,9 +16,10 @@ namespace {
 using Instant = std::uint64_t;
 constexpr Instant unending = std::numeric_limits<Instant>::max();
 
+using TenureIndex = Index<struct TenureTag>;
 struct Tenure {
-  std::uint32_t acquire = 0;  // steps
-  std::uint32_t release = never;
+  StepIndex acquire;
+  StepIndex release;
   Instant from = 0;
   Instant to = unending;
   Word token = nil;
@@ -26,7 +27,7 @@ struct Tenure {
 
 class Lock {
  public:
-  Lock(const History& history, Model model, const std::vector<std::uint32_t>& operations)
+  Lock(const History& history, Model model, const OperationList& operations)
       : history_(history),
         fenced_(model == Model::fenced_lock),
         object_(make_object(history, operations)) {
@@ -51,29 +52,29 @@ class Lock {
 
  private:
   struct Owner {
-    std::uint32_t over = 0;  // one past its last return
-    std::uint32_t holding = none;
+    Position free_from{0};  // This follows its last return.
+    TenureIndex holding;
   };
 
-  const ObjectStep& step(std::uint32_t i) const { return object_.steps[i]; }
-  const RecordedOperation& op(std::uint32_t i) const {
-    const std::uint32_t operation = step(i).operation;
+  const ObjectStep& step(StepIndex i) const { return object_.steps[i]; }
+  const RecordedOperation& op(StepIndex i) const {
+    const OperationIndex operation = step(i).operation;
     return operation == never ? *first_ : history_.operations[operation];
   }
-  Instant call(std::uint32_t i) const { return (Instant{step(i).called} + 1) * 4; }
-  Instant end(std::uint32_t i) const { return (Instant{step(i).returned} + 1) * 4; }
+  Instant call(StepIndex i) const { return (Instant{step(i).called} + 1) * 4; }
+  Instant end(StepIndex i) const { return (Instant{step(i).returned} + 1) * 4; }
 
   // Whether all outcomes are known and no owner has overlapping operations.
   bool is_plain() {
-    for (std::uint32_t i = 0; i < object_.steps.size(); ++i) {
+    for (const StepIndex i : object_.steps.indexes()) {
       if (!op(i).known()) return false;
       Owner& owner = owner_of(i);
-      if (owner.over > step(i).called) return false;
-      owner.over = step(i).returned + 1;
+      if (owner.free_from > step(i).called) return false;
+      owner.free_from = step(i).returned.next();
     }
     return true;
   }
-  Owner& owner_of(std::uint32_t i) {
+  Owner& owner_of(StepIndex i) {
     const std::uint32_t number = names_.number(op(i).owner);
     if (number == owners_.size()) owners_.emplace_back();
     return owners_[number];
@@ -81,16 +82,16 @@ class Lock {
 
   // Pairs each owner's acquires and releases. Returns false if the owner contradicts itself.
   bool collect() {
-    for (std::uint32_t i = 0; i < object_.steps.size(); ++i) {
+    for (const StepIndex i : object_.steps.indexes()) {
       const RecordedOperation& each = op(i);
       const bool refused = each.outcome == Observed::refused;
       Owner& owner = owner_of(i);
-      const bool holds = owner.holding != none;
+      const bool holds = owner.holding.exists();
       if (each.action == Action::release) {
         if (refused == holds) return false;
         if (holds) holdings_[owner.holding].release = i;
         if (refused) looks_.push_back({call(i) + 2, i});
-        owner.holding = none;
+        owner.holding = {};
       } else if (refused) {
         if (holds && fenced_) return false;
         (holds ? looks_ : refused_).push_back({call(i) + 2, i});
@@ -98,8 +99,8 @@ class Lock {
         if (!again(holdings_[owner.holding], each.result)) return false;
         looks_.push_back({call(i) + 2, i});
       } else {
-        owner.holding = static_cast<std::uint32_t>(holdings_.size());
-        holdings_.push_back({i, never, 0, unending, each.result});
+        owner.holding = TenureIndex(holdings_.size());
+        holdings_.push_back({i, {}, 0, unending, each.result});
       }
     }
     return true;
@@ -137,13 +138,13 @@ class Lock {
                            [](Instant at, const Tenure& holding) { return at < holding.from; });
       const bool held = next != holdings_.begin() && each.at < (next - 1)->to;
       if (held) continue;
-      if (next == holdings_.end() || next->from > end(each.index)) return false;
+      if (next == holdings_.end() || next->from > end(StepIndex(each.index))) return false;
       each.at = next->from + 2;
     }
     return true;
   }
 
-  std::vector<std::uint32_t> merge() {
+  OperationList merge() {
     std::vector<SortEntry> moves = std::move(looks_);
     moves.insert(moves.end(), refused_.begin(), refused_.end());
     for (const Tenure& each : holdings_) {
@@ -151,16 +152,14 @@ class Lock {
       if (each.release != never) moves.push_back({each.to, each.release});
     }
     sort_ascending(moves);
-    std::vector<std::uint32_t> witness;
+    OperationList witness;
     witness.reserve(moves.size());
     for (const SortEntry& each : moves) {
-      const std::uint32_t operation = step(each.index).operation;
+      const OperationIndex operation = step(StepIndex(each.index)).operation;
       if (operation != never) witness.push_back(operation);
     }
     return witness;
   }
-
-  static constexpr std::uint32_t none = 0xFFFFFFFF;
 
   const History& history_;
   bool fenced_;
@@ -176,8 +175,7 @@ class Lock {
 
 }  // namespace
 
-Direct linearize_lock(const History& history, Model model,
-                      const std::vector<std::uint32_t>& operations) {
+Direct linearize_lock(const History& history, Model model, const OperationList& operations) {
   return Lock(history, model, operations).judge();
 }
 

@@ -3,111 +3,99 @@
 #include <algorithm>
 
 namespace ballast::history {
+namespace {
 
-MultiRules::MultiRules(const History& history, const std::vector<std::uint32_t>& operations)
-    : PlainRules(history, operations), words_{nil} {
-  for (const std::uint32_t index : operations) {
+bool is_known_read(const Access& access, const RecordedOperation& op) {
+  return !access.is_write && access.value != nil && op.known();
+}
+
+}  // namespace
+
+MultiRules::MultiRules(const History& history, const OperationList& operations)
+    : values_(&history.values) {
+  for (const OperationIndex index : operations) {
     const RecordedOperation& op = history.operations[index];
     for (const Access& each : accesses_of(op.argument, history.values)) {
-      const std::uint32_t at = registers_.number(each.key);
-      if (each.is_write || each.value == nil || !op.known()) continue;
-      const auto fresh = static_cast<std::uint32_t>(words_.size());
-      if (values_.insert(at, static_cast<std::uint64_t>(each.value), fresh) == fresh) {
-        words_.push_back(each.value);
+      const RegisterIndex target(registers_.number(each.key));
+      if (!is_known_read(each, op)) continue;
+      const auto word = static_cast<std::uint64_t>(each.value);
+      if (value_numbers_.insert(target, word, words_.fresh()) == words_.fresh())
+        words_.add(each.value);
+    }
+  }
+  initial_ = initial_state(history.initial_of(operations));
+}
+
+ValueIndex MultiRules::value_of(Word key, Word value) const {
+  const ValueIndex found(
+      value_numbers_.find(registers_.find(key), static_cast<std::uint64_t>(value)));
+  return found.exists() ? found : unobserved_value;
+}
+
+// The pair with the key nil gives the default, so it comes first.
+StateIndex MultiRules::initial_state(Word initial) {
+  ValueTuples::Tuple state(registers_.size(), unobserved_value);
+  for (const bool is_default : {true, false}) {
+    for (const Word pair : values_->elements(initial)) {
+      const std::vector<Word> both = values_->elements(pair);
+      for (const RegisterIndex each : indexes<RegisterIndex>(state.size())) {
+        const Word key = registers_.word(each);
+        if (both[0] == (is_default ? nil : key)) state[each] = value_of(key, both[1]);
       }
     }
   }
+  return states_.state_of(state);
 }
 
-std::uint32_t MultiRules::value_of(Word key, Word value) const {
-  const std::uint32_t found = values_.find(registers_.find(key), static_cast<std::uint64_t>(value));
-  return found == PairTable::none ? 0 : found;
-}
-
-// Drops an unknown transaction whose writes are never read.
-bool MultiRules::drops(const RecordedOperation& op) const {
-  if (op.known()) return false;
-  const std::vector<Access> all = accesses_of(op.argument, history_.values);
-  return std::none_of(all.begin(), all.end(), [this](const Access& each) {
-    return each.is_write && value_of(each.key, each.value) != 0;
+bool MultiRules::is_unobserved(const RecordedOperation& op) const {
+  return std::ranges::none_of(accesses_of(op.argument, *values_), [this](const Access& each) {
+    return each.is_write && value_of(each.key, each.value) != unobserved_value;
   });
 }
 
 void MultiRules::prepare(const Object& object) {
-  steps_ = object.steps;
-  last_read_.assign(words_.size(), 0);
-  for (std::uint32_t i = 0; i < steps_.size(); ++i) {
-    const RecordedOperation& op = operation(i);
-    std::vector<Move> moves;
-    bool writes = false;
-    for (const Access& each : accesses_of(op.argument, history_.values)) {
-      if (!each.is_write && (each.value == nil || !op.known())) continue;
-      const Move move{each.is_write, registers_.find(each.key), value_of(each.key, each.value)};
-      moves.push_back(move);
-      writes |= move.is_write;
-      if (!move.is_write) {
-        last_read_[move.value] = std::max(last_read_[move.value], steps_[i].returned);
+  last_observed_ = ByIndex<ValueIndex, Position>(words_.size(), Position(0));
+  for (const StepIndex step : object.steps.indexes()) {
+    const RecordedOperation& op = object.operation(step);
+    Accesses accesses;
+    for (const Access& each : accesses_of(op.argument, *values_)) {
+      if (!each.is_write && !is_known_read(each, op)) continue;
+      const ValueIndex value = value_of(each.key, each.value);
+      accesses.all.push_back({each.is_write, RegisterIndex(registers_.find(each.key)), value});
+      if (each.is_write) {
+        accesses.is_read_only = false;
+      } else {
+        last_observed_[value] = std::max(last_observed_[value], object.steps[step].returned);
       }
     }
-    moves_.push_back(std::move(moves));
-    pure_.push_back(!writes && op.known());
+    transactions_.add(std::move(accesses));
   }
-  State state(registers_.size(), 0);
-  const std::vector<Word> pairs = history_.values.elements(first_);
-  for (const bool others : {true, false}) {
-    for (const Word pair : pairs) {
-      const std::vector<Word> both = history_.values.elements(pair);
-      for (std::uint32_t at = 0; at < state.size(); ++at) {
-        const Word key = registers_.word(at);
-        if (others ? both[0] == nil : both[0] == key) state[at] = value_of(key, both[1]);
-      }
-    }
-  }
-  initial_ = number(state);
 }
 
-std::uint32_t MultiRules::number(const State& state) {
-  const auto [at, fresh] = numbers_.emplace(state, static_cast<std::uint32_t>(states_.size()));
-  if (fresh) states_.push_back(state);
-  return at->second;
-}
-
-bool MultiRules::apply(std::uint32_t step, std::uint32_t& state) {
-  State next = states_[state];
-  for (const Move& move : moves_[step]) {
-    if (move.is_write) {
-      next[move.place] = move.value;
-    } else if (next[move.place] != move.value) {
-      return false;
-    }
+StateIndex MultiRules::after(StepIndex step, StateIndex state) {
+  ValueTuples::Tuple next = states_[state];
+  for (const NumberedAccess& access : transactions_[step].all) {
+    if (access.is_write) next[access.target] = access.value;
+    if (next[access.target] != access.value) return {};
   }
-  if (!pure_[step]) state = number(next);
-  return true;
+  return is_read_only(step) ? state : states_.state_of(next);
 }
 
-std::uint32_t MultiRules::canonical(std::uint32_t state, std::uint32_t position) {
-  State next = states_[state];
-  for (std::uint32_t& value : next) {
-    if (last_read_[value] < position) value = 0;
-  }
-  return number(next);
-}
-
-std::uint32_t MultiRules::useful_until(std::uint32_t step) const {
-  std::uint32_t last = 0;
-  for (const Move& move : moves_[step]) {
-    if (move.is_write) last = std::max(last, last_read_[move.value]);
+Position MultiRules::useful_until(StepIndex step) const {
+  Position last(0);
+  for (const NumberedAccess& access : transactions_[step].all) {
+    if (access.is_write) last = std::max(last, last_observed_[access.value]);
   }
   return last;
 }
 
-std::string MultiRules::say(std::uint32_t state) const {
+std::string MultiRules::say(StateIndex state) const {
   std::string text;
-  for (std::uint32_t at = 0; at < registers_.size(); ++at) {
-    const std::uint32_t value = states_[state][at];
-    if (value == 0) continue;
-    text += (text.empty() ? "" : ", ") + history_.values.plain(registers_.word(at)) + " = " +
-            history_.values.say(words_[value]);
+  for (const RegisterIndex each : indexes<RegisterIndex>(registers_.size())) {
+    const ValueIndex value = states_[state][each];
+    if (value == unobserved_value) continue;
+    text += (text.empty() ? "" : ", ") + values_->plain(registers_.word(each)) + " = " +
+            values_->say(words_[value]);
   }
   return text.empty() ? "values that nobody reads" : text;
 }

@@ -1,55 +1,58 @@
-// Search rules for registers that transactions access together. register_rules.h documents the
-// functions.
+// The model of registers that transactions access together, for the search. model_rules.h documents
+// the members, and pruning.h the rules.
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <string>
 #include <vector>
 
-#include "sim/history/linearizability/object_rules.h"
+#include "sim/history/linearizability/model_rules.h"
+#include "sim/history/linearizability/value_tuples.h"
+#include "sim/history/table.h"
 
 namespace ballast::history {
 
-// A state holds a number for each register. All values that are never read again share number 0.
-class MultiRules : public PlainRules {
+// A state has a value for each register. Equal values of two registers have different indexes.
+class MultiRules : public DefaultRules {
  public:
-  MultiRules(const History& history, const std::vector<std::uint32_t>& operations);
+  MultiRules(const History& history, const OperationList& operations);
 
-  bool drops(const RecordedOperation& operation) const;
   void prepare(const Object& object);
-  std::uint32_t initial() const { return initial_; }
-  bool pure(std::uint32_t step) const { return pure_[step]; }
-  bool apply(std::uint32_t step, std::uint32_t& state);
-  std::uint32_t canonical(std::uint32_t state, std::uint32_t position);
-  std::uint32_t useful_until(std::uint32_t step) const;
-  std::uint32_t urgency(std::uint32_t step, std::uint32_t returning) const {
-    return step == returning ? 0 : steps_[step].returned;
+  StateIndex initial() const { return initial_; }
+  StateIndex after(StepIndex step, StateIndex state);
+  bool is_read_only(StepIndex step) const { return transactions_[step].is_read_only; }
+  std::string say(StateIndex state) const;
+  std::uint64_t bytes() const { return states_.bytes(); }
+
+  bool is_unobserved(const RecordedOperation& operation) const;
+  Position useful_until(StepIndex step) const;
+  StateIndex merged(StateIndex state, Position position) {
+    return states_.merged(state, last_observed_, position);
   }
-  std::uint64_t bytes() const { return states_.size() * (registers_.size() * 8 + 96); }
-  std::string say(std::uint32_t state) const;
 
  private:
-  using State = std::vector<std::uint32_t>;  // by register: a value that is read, counted from 1
-
-  struct Move {
+  using RegisterIndex = Index<struct RegisterTag>;
+  struct NumberedAccess {
     bool is_write = false;
-    std::uint32_t place = 0;  // register
-    std::uint32_t value = 0;
+    RegisterIndex target;
+    ValueIndex value;
+  };
+  struct Accesses {
+    std::vector<NumberedAccess> all;  // This lacks the reads whose results are not known.
+    bool is_read_only = true;
   };
 
-  std::uint32_t value_of(Word key, Word value) const;
-  std::uint32_t number(const State& state);
+  ValueIndex value_of(Word key, Word value) const;
+  StateIndex initial_state(Word initial);
 
+  const Values* values_;
   WordTable registers_;
-  PairTable values_;                      // by register and value
-  std::vector<Word> words_;               // by value
-  std::vector<std::vector<Move>> moves_;  // by step
-  std::vector<bool> pure_;
-  std::vector<std::uint32_t> last_read_;  // by value: the last return of a read
-  std::map<State, std::uint32_t> numbers_;
-  std::vector<State> states_;
-  std::uint32_t initial_ = 0;
+  PairTable value_numbers_;  // Its keys are a register and a word.
+  ByIndex<ValueIndex, Word> words_{1, nil};
+  ByIndex<ValueIndex, Position> last_observed_;
+  ByIndex<StepIndex, Accesses> transactions_;
+  ValueTuples states_;
+  StateIndex initial_;
 };
 
 }  // namespace ballast::history

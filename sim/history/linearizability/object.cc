@@ -6,100 +6,102 @@
 #include <map>
 #include <tuple>
 
+#include "sim/base/assert.h"
+
 namespace ballast::history {
 namespace {
 
 struct Return {
   std::uint32_t rank = 0;
-  std::uint32_t step = 0;
-  friend auto operator<=>(const Return&, const Return&) = default;
+  StepIndex step;
+  friend bool operator>(const Return& a, const Return& b) { return a.rank > b.rank; }
 };
 
-// Allocates the lowest free place. An operation frees its place when it returns.
+// Allocates the lowest free place.
 class Places {
  public:
-  std::uint32_t take() {
-    std::uint32_t word = 0;
+  Place take() {
+    std::size_t word = 0;
     while (word < free_.size() && free_[word] == 0) ++word;
     if (word == free_.size()) free_.push_back(~std::uint64_t{0});
-    const auto place = word * 64 + static_cast<std::uint32_t>(std::countr_zero(free_[word]));
+    const Place place(word * 64 + static_cast<std::size_t>(std::countr_zero(free_[word])));
     free_[word] &= free_[word] - 1;
-    count_ = std::max(count_, place + 1);
+    count_ = std::max<std::size_t>(count_, place + 1);
     return place;
   }
-  void give(std::uint32_t place) { free_[place / 64] |= std::uint64_t{1} << (place % 64); }
-  std::uint32_t count() const { return count_; }
+  void give(Place place) { free_[place / 64] |= std::uint64_t{1} << (place % 64); }
+  std::size_t count() const { return count_; }
 
  private:
   std::vector<std::uint64_t> free_;
-  std::uint32_t count_ = 0;
+  std::size_t count_ = 0;
 };
 
-// Unknown operations of the same class are interchangeable.
-using Class = std::tuple<Action, Word, Word, std::int64_t>;
+// All that a model reads of an unknown operation.
+using Signature = std::tuple<Action, Word, Word, std::int64_t>;
 
-Class class_of(const RecordedOperation& operation) {
+Signature signature_of(const RecordedOperation& operation) {
   const bool owned = operation.action == Action::acquire || operation.action == Action::release;
   return {operation.action, operation.argument, operation.expected, owned ? operation.owner : 0};
 }
 
 }  // namespace
 
-Object make_object(const History& history, const std::vector<std::uint32_t>& operations) {
-  Object object;
+Object make_object(const History& history, const OperationList& operations, bool joins_kinds) {
+  Object object{&history, {}, {}};
   object.steps.reserve(operations.size());
   object.events.reserve(operations.size() * 2);
-  std::map<Class, std::uint32_t> classes;
+  std::map<Signature, KindIndex> kinds;
   Places places;
-  std::vector<Return> open;  // a heap: the next to return in front
+  std::vector<Return> open;  // This is a heap, with the next to return in front.
   const auto end_until = [&](std::uint32_t rank) {
     while (!open.empty() && open.front().rank < rank) {
       ObjectStep& step = object.steps[open.front().step];
-      step.returned = static_cast<std::uint32_t>(object.events.size());
-      object.events.push_back({open.front().step, true});
+      step.returned = object.events.add({open.front().step, true});
       places.give(step.place);
       std::pop_heap(open.begin(), open.end(), std::greater<>());
       open.pop_back();
     }
   };
-  for (const std::uint32_t index : operations) {
+  std::uint32_t last_call = 0;
+  for (const OperationIndex index : operations) {
     const RecordedOperation& operation = history.operations[index];
+    SIM_ASSERT(last_call <= operation.called && operation.called < operation.returned,
+               "operations come in the order of their calls, and return after them");
+    last_call = operation.called;
     end_until(operation.called);
-    const auto i = static_cast<std::uint32_t>(object.steps.size());
-    ObjectStep step{index, static_cast<std::uint32_t>(object.events.size()), never, 0};
-    object.events.push_back({i, false});
+    ObjectStep step{index, object.events.add({object.steps.fresh(), false}), {}, {}, {}};
     if (operation.known()) {
       step.place = places.take();
-      open.push_back({operation.returned, i});
+      open.push_back({operation.returned, object.steps.fresh()});
       std::push_heap(open.begin(), open.end(), std::greater<>());
     } else {
-      const auto fresh = static_cast<std::uint32_t>(classes.size());
-      step.place = classes.emplace(class_of(operation), fresh).first->second;
+      const KindIndex fresh(object.kinds);
+      step.kind = joins_kinds ? kinds.emplace(signature_of(operation), fresh).first->second : fresh;
+      if (step.kind == fresh) ++object.kinds;
     }
-    object.steps.push_back(step);
+    object.steps.add(step);
   }
   end_until(never);
+  SIM_ASSERT(open.empty(), "each known operation has a return");
   object.places = places.count();
   return object;
 }
 
 Object preceded(Object object, std::uint32_t count) {
   if (count == 0) return object;
-  for (ObjectStep& step : object.steps) {
-    step.called += count * 2;
-    if (step.returned != never) step.returned += count * 2;
+  Object longer{object.history, {}, {}, object.places, object.kinds};
+  for (const StepIndex step : indexes<StepIndex>(count))
+    longer.steps.add(
+        {{}, longer.events.add({step, false}), longer.events.add({step, true}), {}, {}});
+  for (ObjectStep step : object.steps) {
+    step.called = Position(step.called + count * 2);
+    if (step.known()) step.returned = Position(step.returned + count * 2);
+    longer.steps.add(step);
   }
-  for (ObjectEvent& event : object.events) event.step += count;
-  std::vector<ObjectStep> steps;
-  std::vector<ObjectEvent> events;
-  for (std::uint32_t i = 0; i < count; ++i) {
-    steps.push_back({never, i * 2, i * 2 + 1, 0});
-    events.push_back({i, false});
-    events.push_back({i, true});
-  }
-  object.steps.insert(object.steps.begin(), steps.begin(), steps.end());
-  object.events.insert(object.events.begin(), events.begin(), events.end());
-  return object;
+  for (const ObjectEvent& event : object.events)
+    longer.events.add({StepIndex(event.step + count), event.is_return});
+  return longer;
 }
 
 }  // namespace ballast::history

@@ -1,5 +1,4 @@
-// Indexes the operations on one object for the search: the sequence of their calls and returns, and
-// a bit position ("place") for each open operation.
+// Numbers the operations on one object, and their calls and returns, for a search.
 #pragma once
 
 #include <cstdint>
@@ -9,32 +8,54 @@
 
 namespace ballast::history {
 
+// An operation of this object, in the order of the calls.
+using StepIndex = Index<struct StepTag>;
+// A call or a return of this object, in the order of time.
+using Position = Index<struct PositionTag>;
+// A known operation holds a place while it is open. Places are reused, so a set of open operations
+// needs only as many bits as there are concurrent ones.
+using Place = Index<struct PlaceTag>;
+// Unknown operations of one kind are interchangeable; see Rule::identical_unknown.
+using KindIndex = Index<struct KindTag>;
+// A state of the object. The rules of its model number the states as they please.
+using StateIndex = Index<struct StateTag>;
+
+// A known operation has a return and a place, and an unknown one has a kind.
 struct ObjectStep {
-  std::uint32_t operation = 0;  // index into History::operations
-  std::uint32_t called = 0;     // positions among the events of the object
-  std::uint32_t returned = never;
-  // For a known operation: its place among the open ones. For an unknown one: its class. Members of
-  // a class are interchangeable, so the search only counts them and uses the earliest first.
-  std::uint32_t place = 0;
+  OperationIndex operation;
+  Position called;
+  Position returned;
+  Place place;
+  KindIndex kind;
+
+  bool known() const { return returned.exists(); }
 };
 
 struct ObjectEvent {
-  std::uint32_t step = 0;
+  StepIndex step;
   bool is_return = false;
 };
 
-// The steps and events of one object.
 struct Object {
-  std::vector<ObjectStep> steps;    // in the order of their calls
-  std::vector<ObjectEvent> events;  // all calls, and the returns of known operations
-  std::uint32_t places = 0;         // the peak number of open known operations
+  const History* history = nullptr;
+  ByIndex<StepIndex, ObjectStep> steps;
+  ByIndex<Position, ObjectEvent> events;
+  std::size_t places = 0;
+  std::size_t kinds = 0;
+
+  const RecordedOperation& operation(StepIndex step) const {
+    return history->operations[steps[step].operation];
+  }
+  std::uint64_t bytes() const { return steps.bytes() + events.bytes(); }
 };
 
-// `operations`: indices of the operations on the object, by call.
-Object make_object(const History& history, const std::vector<std::uint32_t>& operations);
+// REQUIRES the operations in the order of their calls, and the history to outlive the result.
+// Without `joins_kinds`, each unknown operation is a kind of its own.
+Object make_object(const History& history, const OperationList& operations,
+                   bool joins_kinds = true);
 
-// Prepends `count` sequential steps that build the initial state. These steps have no operation and
-// no place.
+// Prepends `count` sequential steps that build the initial state. These have no operation and no
+// place.
 Object preceded(Object object, std::uint32_t count);
 
 }  // namespace ballast::history

@@ -2,280 +2,238 @@
 
 #include <algorithm>
 
-#include "sim/base/sort.h"
+#include "sim/base/assert.h"
+#include "sim/history/sequential_object.h"
 
 namespace ballast::history {
-namespace {
-
-Word sum(Word a, Word b) {
-  return static_cast<Word>(static_cast<std::uint64_t>(a) + static_cast<std::uint64_t>(b));
-}
-
-}  // namespace
 
 // --- Queue -----------------------------------------------------------------------------------
 
-QueueRules::QueueRules(const History& history, const std::vector<std::uint32_t>& operations)
-    : PlainRules(history, operations) {
-  for (const std::uint32_t index : operations) {
-    const RecordedOperation& op = history.operations[index];
-    if (op.action == Action::dequeue && op.outcome == Observed::ok) values_.number(op.result);
-  }
-}
-
-bool QueueRules::drops(const RecordedOperation& op) const {
-  return !op.known() && op.action == Action::enqueue &&
-         values_.find(op.argument) == PairTable::none;
-}
-
-void QueueRules::prepare(const Object& object) {
-  steps_ = object.steps;
-  taken_.resize(values_.size());
-  std::vector<Word> written = history_.values.elements(first_);
-  for (std::uint32_t i = 0; i < steps_.size(); ++i) {
-    const RecordedOperation& op = operation(i);
-    if (op.action == Action::enqueue) {
-      written.push_back(op.argument);
-    } else if (!op.known()) {
-      ordered_ = false;
-    } else if (op.outcome == Observed::ok) {
-      Taken& taken = taken_[values_.number(op.result)];
-      ordered_ &= taken.called == never;
-      taken = {steps_[i].called, steps_[i].returned};
-    }
-  }
-  sort_ascending(written);
-  ordered_ &= std::adjacent_find(written.begin(), written.end()) == written.end();
-  for (const Word value : history_.values.elements(first_)) {
-    initial_ = enqueued(initial_, value);
-  }
-}
-
-QueueRules::Taken QueueRules::taken(Word value) const {
-  const std::uint32_t number = values_.find(value);
-  return number == PairTable::none ? Taken{} : taken_[number];
-}
-
-std::uint32_t QueueRules::ancestor(std::uint32_t node, std::uint32_t depth) const {
+QueueStates::NodeIndex QueueStates::ancestor(NodeIndex node, std::uint32_t depth) const {
   while (nodes_[node].depth > depth) {
-    const std::uint32_t jump = nodes_[node].jump;
+    const NodeIndex jump = nodes_[node].jump;
     node = nodes_[jump].depth >= depth ? jump : nodes_[node].parent;
   }
   return node;
 }
 
-std::uint32_t QueueRules::state_of(State state) {
-  const auto fresh = static_cast<std::uint32_t>(states_.size());
-  const std::uint32_t number = state_numbers_.insert(state.node, state.front, fresh);
-  if (number == fresh) states_.push_back(state);
-  return number;
+StateIndex QueueStates::state_of(Ends ends) {
+  const StateIndex state(state_numbers_.insert(ends.back, ends.front, states_.fresh()));
+  if (state == states_.fresh()) states_.add(ends);
+  return state;
 }
 
-std::uint32_t QueueRules::enqueued(std::uint32_t state, Word value) {
-  const State from = states_[state];
-  const auto fresh = static_cast<std::uint32_t>(nodes_.size());
-  const std::uint32_t node = children_.insert(from.node, static_cast<std::uint64_t>(value), fresh);
-  if (node == fresh) {
-    Node made;
-    made.value = value;
-    made.parent = from.node;
-    made.depth = nodes_[from.node].depth + 1;
-    // Myers, "An applicative random-access stack", 1983: jumps of the lengths of a skew-binary
-    // number.
-    const std::uint32_t jump = nodes_[from.node].jump;
-    const bool join = nodes_[from.node].depth - nodes_[jump].depth ==
-                      nodes_[jump].depth - nodes_[nodes_[jump].jump].depth;
-    made.jump = join ? nodes_[jump].jump : from.node;
-    made.latest = std::max(nodes_[from.node].latest, taken(value).called);
-    nodes_.push_back(made);
+StateIndex QueueStates::enqueued(StateIndex state, Word value) {
+  const Ends ends = states_[state];
+  const NodeIndex node(
+      children_.insert(ends.back, static_cast<std::uint64_t>(value), nodes_.fresh()));
+  if (node == nodes_.fresh()) {
+    // The lengths of the jumps are the digits of a skew-binary number (Myers, "An applicative
+    // random-access stack", 1983). Any ancestor is then a logarithmic number of steps away.
+    const Node parent = nodes_[ends.back];
+    const Node above = nodes_[parent.jump];
+    const bool joins = parent.depth - above.depth == above.depth - nodes_[above.jump].depth;
+    nodes_.add({value, ends.back, joins ? above.jump : ends.back, parent.depth + 1});
   }
-  return state_of({node, from.front == 0 ? node : from.front});
+  return state_of({node, state == empty ? node : ends.front});
 }
 
-std::uint32_t QueueRules::dequeued(std::uint32_t state) {
-  const State from = states_[state];
-  // An empty queue is one state, whatever went through it.
-  if (from.front == from.node) return 0;
-  return state_of({from.node, ancestor(from.node, nodes_[from.front].depth + 1)});
+StateIndex QueueStates::dequeued(StateIndex state) {
+  SIM_ASSERT(state != empty, "only a queue with a value can be dequeued");
+  const Ends ends = states_[state];
+  if (ends.front == ends.back) return empty;
+  return state_of({ends.back, ancestor(ends.back, nodes_[ends.front].depth + 1)});
 }
 
-bool QueueRules::apply(std::uint32_t step, std::uint32_t& state) {
-  const RecordedOperation& op = operation(step);
-  if (op.action == Action::enqueue) {
-    state = enqueued(state, op.argument);
-    return true;
-  }
-  if (op.outcome == Observed::refused) return state == 0;
-  if (state == 0) return false;
-  if (op.known() && nodes_[states_[state].front].value != op.result) return false;
-  state = dequeued(state);
-  return true;
-}
-
-bool QueueRules::may_go(std::uint32_t from, std::uint32_t, std::uint32_t step,
-                        std::uint32_t) const {
-  if (!ordered_ || operation(step).action != Action::enqueue) return true;
-  return nodes_[states_[from].node].latest <= taken(operation(step).argument).returned;
-}
-
-// Tries enqueues in the order in which their values are dequeued.
-std::uint32_t QueueRules::urgency(std::uint32_t step, std::uint32_t returning) const {
-  const RecordedOperation& op = operation(step);
-  if (op.action == Action::enqueue) return taken(op.argument).returned;
-  return step == returning ? 0 : steps_[step].returned;
-}
-
-std::uint64_t QueueRules::bytes() const {
-  return nodes_.capacity() * sizeof(Node) + states_.capacity() * sizeof(State) + children_.bytes() +
-         state_numbers_.bytes() + values_.bytes();
-}
-
-std::string QueueRules::say(std::uint32_t state) const {
-  if (state == 0) return "empty";
-  const State at = states_[state];
+std::vector<Word> QueueStates::elements(StateIndex state) const {
   std::vector<Word> values;
-  for (std::uint32_t node = at.node;; node = nodes_[node].parent) {
+  const Ends ends = states_[state];
+  for (NodeIndex node = ends.back; node != nodes_[ends.front].parent; node = nodes_[node].parent)
     values.push_back(nodes_[node].value);
-    if (node == at.front) break;
+  std::ranges::reverse(values);
+  return values;
+}
+
+std::uint64_t QueueStates::bytes() const {
+  return nodes_.bytes() + children_.bytes() + states_.bytes() + state_numbers_.bytes();
+}
+
+QueueRules::QueueRules(const History& history, const OperationList& operations) {
+  for (const OperationIndex index : operations) {
+    const RecordedOperation& op = history.operations[index];
+    if (op.action == Action::dequeue && op.outcome == Observed::ok) dequeued_.number(op.result);
   }
+  for (const Word value : history.values.elements(history.initial_of(operations)))
+    initial_ = states_.enqueued(initial_, value);
+}
+
+// Only an unknown dequeue can take such a value, and then both can be left out.
+bool QueueRules::is_unobserved(const RecordedOperation& op) const {
+  return op.action == Action::enqueue && dequeued_.find(op.argument) == WordTable::none;
+}
+
+void QueueRules::prepare(const Object& object) {
+  object_ = &object;
+  last_dequeued_at_.resize(dequeued_.size());
+  for (const StepIndex step : object.steps.indexes()) {
+    const RecordedOperation& op = object.operation(step);
+    if (op.action == Action::dequeue && op.outcome == Observed::ok)
+      last_dequeued_at_[dequeued_.find(op.result)] = object.steps[step].returned;
+  }
+}
+
+StateIndex QueueRules::after(StepIndex step, StateIndex state) {
+  const RecordedOperation& op = object_->operation(step);
+  if (op.action == Action::enqueue) return states_.enqueued(state, op.argument);
+  const bool is_empty = state == QueueStates::empty;
+  if (op.outcome == Observed::refused) return is_empty ? state : StateIndex{};
+  if (is_empty || (op.known() && states_.front(state) != op.result)) return {};
+  return states_.dequeued(state);
+}
+
+// Enqueues are tried in the order in which their values are dequeued.
+Position QueueRules::urgency(StepIndex step, Position usual) const {
+  const RecordedOperation& op = object_->operation(step);
+  if (op.action != Action::enqueue) return usual;
+  const std::uint32_t value = dequeued_.find(op.argument);
+  return value == WordTable::none ? Position{} : last_dequeued_at_[value];
+}
+
+std::string QueueRules::say(StateIndex state) const {
+  constexpr std::size_t max_said = 8;
+  if (state == QueueStates::empty) return "empty";
+  const std::vector<Word> values = states_.elements(state);
   std::string text = "[";
-  for (std::size_t i = 0; i < values.size() && i < 8; ++i) {
-    text += (i > 0 ? " " : "") + history_.values.say(values[values.size() - 1 - i]);
-  }
-  return text + (values.size() > 8 ? " ...]" : "]");
+  for (std::size_t i = 0; i < values.size() && i < max_said; ++i)
+    text += (i > 0 ? " " : "") + object_->history->values.say(values[i]);
+  return text + (values.size() > max_said ? " ...]" : "]");
 }
 
 // --- Lock --------------------------------------------------------------------------------------
 
-LockRules::LockRules(const History& history, const std::vector<std::uint32_t>& operations)
-    : PlainRules(history, operations) {}
+LockRules::LockRules(const History& history, const OperationList& operations, bool is_fenced)
+    : is_fenced_(is_fenced) {
+  const Holder holder = holder_of(history.initial_of(operations), history.values);
+  const bool is_held = holder.owner != nil;
+  initial_ =
+      state_of({is_held ? OwnerIndex(owners_.number(holder.owner)) : OwnerIndex{}, holder.token});
+}
 
 void LockRules::prepare(const Object& object) {
-  steps_ = object.steps;
-  for (std::uint32_t i = 0; i < steps_.size(); ++i) {
-    holders_.push_back(owners_.number(operation(i).owner) + 1);
-  }
-  const Holder holder = holder_of(first_, history_.values);
-  initial_ = state_of({holder.owner == nil ? 0 : owners_.number(holder.owner) + 1, holder.token});
+  object_ = &object;
+  for (const StepIndex step : object.steps.indexes())
+    owner_of_.add(OwnerIndex(owners_.number(object.operation(step).owner)));
 }
 
-std::uint32_t LockRules::state_of(State state) {
-  if (state.holder == 0 && state.token == nil) return 0;
-  const auto fresh = static_cast<std::uint32_t>(states_.size());
-  const std::uint32_t number =
-      state_numbers_.insert(state.holder, static_cast<std::uint64_t>(state.token), fresh);
-  if (number == fresh) states_.push_back(state);
-  return number;
+StateIndex LockRules::state_of(Grant grant) {
+  const auto token = static_cast<std::uint64_t>(grant.token);
+  const StateIndex state(state_numbers_.insert(grant.owner, token, states_.fresh()));
+  if (state == states_.fresh()) states_.add(grant);
+  return state;
 }
 
-bool LockRules::release(std::uint32_t step, std::uint32_t& state, State freed) {
-  const bool owns = states_[state].holder == holders_[step];
-  if (operation(step).outcome == Observed::refused) return !owns;
-  if (owns) state = state_of(freed);
-  return owns;
+StateIndex LockRules::after(StepIndex step, StateIndex state) {
+  const RecordedOperation& op = object_->operation(step);
+  if (op.action != Action::release)
+    return is_fenced_ ? after_fenced_acquire(step, state) : after_acquire(step, state);
+  const Grant held = states_[state];
+  const bool owns = held.owner == owner_of_[step];
+  if (op.outcome == Observed::refused) return owns ? StateIndex{} : state;
+  return owns ? state_of({{}, is_fenced_ ? held.token : nil}) : StateIndex{};
 }
 
-bool LockRules::apply(std::uint32_t step, std::uint32_t& state) {
-  const RecordedOperation& op = operation(step);
-  if (op.action == Action::release) return release(step, state, {});
-  const State at = states_[state];
-  if (op.outcome == Observed::refused) return at.holder != 0;
+// The holder may get the lock again, if that tells the same token.
+StateIndex LockRules::after_acquire(StepIndex step, StateIndex state) {
+  const RecordedOperation& op = object_->operation(step);
+  const Grant held = states_[state];
+  if (op.outcome == Observed::refused) return held.owner.exists() ? state : StateIndex{};
   const Word token = op.known() ? op.result : nil;
-  const bool again = at.holder == holders_[step] && token != nil;
-  if (at.holder != 0 && !(again && (at.token == nil || at.token == token))) return false;
-  state = state_of({holders_[step], token});
-  return true;
+  const bool is_repeated =
+      held.owner == owner_of_[step] && token != nil && (held.token == nil || held.token == token);
+  return !held.owner.exists() || is_repeated ? state_of({owner_of_[step], token}) : StateIndex{};
 }
 
-bool FencedLockRules::apply(std::uint32_t step, std::uint32_t& state) {
-  const RecordedOperation& op = operation(step);
-  const State at = states_[state];
-  if (op.action == Action::release) return release(step, state, {0, at.token});
-  const bool owns = at.holder == holders_[step];
-  if (op.outcome == Observed::refused) return at.holder != 0 && !owns;
-  // An unknown acquire of the holder would change nothing.
-  if (owns) return op.known() && op.result == at.token;
-  const Word token = at.token == nil ? 1 : at.token + 1;
-  if (at.holder != 0 || (op.known() && op.result != token)) return false;
-  state = state_of({holders_[step], token});
-  return true;
+StateIndex LockRules::after_fenced_acquire(StepIndex step, StateIndex state) {
+  const RecordedOperation& op = object_->operation(step);
+  const Grant held = states_[state];
+  const bool owns = held.owner == owner_of_[step];
+  if (op.outcome == Observed::refused) return held.owner.exists() && !owns ? state : StateIndex{};
+  // An unknown acquire of the holder would change nothing, so it need not be tried.
+  if (owns) return op.known() && op.result == held.token ? state : StateIndex{};
+  const Word token = held.token == nil ? 1 : held.token + 1;
+  if (held.owner.exists() || (op.known() && op.result != token)) return {};
+  return state_of({owner_of_[step], token});
 }
 
-std::string LockRules::say(std::uint32_t state) const {
-  const State at = states_[state];
-  if (at.holder == 0) return "free";
-  const std::string text = "held by " + history_.values.say(owners_.word(at.holder - 1));
-  return at.token == nil ? text : text + " under token " + history_.values.say(at.token);
+std::string LockRules::say(StateIndex state) const {
+  const Values& values = object_->history->values;
+  const Grant held = states_[state];
+  if (!held.owner.exists()) return "free";
+  const std::string text = "held by " + values.say(owners_.word(held.owner));
+  return held.token == nil ? text : text + " under token " + values.say(held.token);
 }
 
 // --- Consensus ---------------------------------------------------------------------------------
 
-ConsensusRules::ConsensusRules(const History& history, const std::vector<std::uint32_t>& operations)
-    : PlainRules(history, operations) {
-  for (const std::uint32_t index : operations) {
+ConsensusRules::ConsensusRules(const History& history, const OperationList& operations)
+    : initial_(states_.number(history.initial_of(operations))) {
+  for (const OperationIndex index : operations) {
     const RecordedOperation& op = history.operations[index];
-    if (op.known()) values_.number(op.result);
+    if (op.known()) told_.number(op.result);
   }
 }
 
-// Drops an unknown proposal whose value no client was told.
-bool ConsensusRules::drops(const RecordedOperation& op) const {
-  return !op.known() && values_.find(op.argument) == PairTable::none;
+StateIndex ConsensusRules::after(StepIndex step, StateIndex state) {
+  const RecordedOperation& op = object_->operation(step);
+  const bool is_decided = states_.word(state) != nil;
+  if (op.known() && op.result != (is_decided ? states_.word(state) : op.argument)) return {};
+  return is_decided ? state : StateIndex(states_.number(op.argument));
 }
 
-void ConsensusRules::prepare(const Object& object) {
-  steps_ = object.steps;
-  for (std::uint32_t i = 0; i < steps_.size(); ++i) {
-    const RecordedOperation& op = operation(i);
-    proposed_.push_back(values_.number(op.argument) + 1);
-    told_.push_back(op.known() ? values_.number(op.result) + 1 : 0);
-  }
-  if (first_ != nil) initial_ = values_.number(first_) + 1;
-}
-
-bool ConsensusRules::apply(std::uint32_t step, std::uint32_t& state) const {
-  if (state == 0) state = proposed_[step];
-  return told_[step] == 0 || told_[step] == state;
-}
-
-std::string ConsensusRules::say(std::uint32_t state) const {
-  return state == 0 ? "undecided" : history_.values.say(values_.word(state - 1));
+std::string ConsensusRules::say(StateIndex state) const {
+  const Word value = states_.word(state);
+  return value == nil ? "undecided" : object_->history->values.say(value);
 }
 
 // --- Counter -----------------------------------------------------------------------------------
 
-CounterRules::CounterRules(const History& history, const std::vector<std::uint32_t>& operations)
-    : PlainRules(history, operations) {
-  sums_.number(first_ == nil ? 0 : first_);
-}
-
-bool CounterRules::drops(const RecordedOperation& op) const {
-  return !op.known() && (op.action == Action::read || op.argument == 0);
+CounterRules::CounterRules(const History& history, const OperationList& operations) {
+  const Word first = history.initial_of(operations);
+  sums_.number(first == nil ? 0 : first);
 }
 
 void CounterRules::prepare(const Object& object) {
-  steps_ = object.steps;
-  for (std::uint32_t i = 0; i < steps_.size(); ++i) {
-    const bool sees = operation(i).known() && operation(i).result != nil;
-    if (pure(i) || sees) last_read_ = std::max(last_read_, steps_[i].returned);
-    adds_see_ |= sees && !pure(i);
+  object_ = &object;
+  for (const StepIndex step : object.steps.indexes()) {
+    const RecordedOperation& op = object.operation(step);
+    if (!op.known() || (op.action != Action::read && op.result == nil)) continue;
+    last_observed_ = std::max(last_observed_, object.steps[step].returned);
+    additions_return_sums_ |= op.action != Action::read;
   }
 }
 
-bool CounterRules::apply(std::uint32_t step, std::uint32_t& state) {
-  const RecordedOperation& op = operation(step);
-  if (op.action == Action::read) {
-    return state != 0 && sums_.word(state - 1) == (op.result == nil ? 0 : op.result);
+StateIndex CounterRules::after(StepIndex step, StateIndex state) {
+  const RecordedOperation& op = object_->operation(step);
+  const bool tells_sum = op.known() && (op.action == Action::read || op.result != nil);
+  if (state == unobserved) {
+    SIM_ASSERT(!tells_sum, "the sum is forgotten only after the last operation that tells it");
+    return state;
   }
-  if (state == 0) return true;
-  const Word after = sum(sums_.word(state - 1), op.argument);
-  if (op.known() && op.result != nil && op.result != after) return false;
-  state = sums_.number(after) + 1;
-  return true;
+  if (op.action == Action::read)
+    return !tells_sum || sum_of(state) == (op.result == nil ? 0 : op.result) ? state : StateIndex{};
+  const auto sum = static_cast<Word>(static_cast<std::uint64_t>(sum_of(state)) +
+                                     static_cast<std::uint64_t>(op.argument));
+  return tells_sum && op.result != sum ? StateIndex{} : StateIndex(sums_.number(sum) + 1);
 }
 
-std::string CounterRules::say(std::uint32_t state) const {
-  return state == 0 ? "a sum that nobody sees" : std::to_string(sums_.word(state - 1));
+bool CounterRules::commutes(StateIndex, const OpenSteps& open) const {
+  bool is_read_waiting = false;
+  open.each_waiting_read([&](StepIndex) { is_read_waiting = true; });
+  return !is_read_waiting && !additions_return_sums_;
+}
+
+std::string CounterRules::say(StateIndex state) const {
+  return state == unobserved ? "a sum that nobody sees" : std::to_string(sum_of(state));
 }
 
 }  // namespace ballast::history

@@ -1,188 +1,165 @@
-// Search rules for queues, locks, consensus and counters. register_rules.h documents the functions.
+// The models of queues, locks, consensus and counters, for the search. model_rules.h documents the
+// members, and pruning.h the rules.
 #pragma once
 
 #include <cstdint>
-#include <span>
 #include <string>
-#include <vector>
 
-#include "sim/history/linearizability/object.h"
-#include "sim/history/sequential_object.h"
+#include "sim/history/linearizability/model_rules.h"
+#include "sim/history/table.h"
 
 namespace ballast::history {
 
-// The default rules, which prune nothing.
-class PlainRules {
+// Numbers the contents of a queue without copying them. The sequences that were enqueued since the
+// queue was last empty form a tree. A state is a node of that tree, and the ancestor at the front.
+class QueueStates {
  public:
-  std::uint32_t initial() const { return 0; }
-  std::uint32_t canonical(std::uint32_t state, std::uint32_t) const { return state; }
-  bool may_go(std::uint32_t, std::uint32_t, std::uint32_t, std::uint32_t) const { return true; }
-  bool overwrites(std::uint32_t) const { return false; }
-  bool absorbed(std::uint32_t, std::uint32_t) const { return false; }
-  bool useless(std::uint32_t, std::uint32_t) const { return false; }
-  bool only_itself(std::uint32_t) const { return false; }
-  std::uint32_t useful_until(std::uint32_t) const { return never; }
-  std::uint32_t awaited(std::uint32_t, std::uint32_t) const { return never; }
-  bool knows_kinds() const { return false; }
-  std::span<const std::uint32_t> kinds_at(std::uint32_t) const { return {}; }
+  static constexpr StateIndex empty{0};
 
- protected:
-  PlainRules(const History& history, const std::vector<std::uint32_t>& operations)
-      : history_(history), first_(history.initial_of(operations)) {}
-  const RecordedOperation& operation(std::uint32_t step) const {
-    return history_.operations[steps_[step].operation];
-  }
-
-  const History& history_;
-  Word first_;  // the initial value
-  std::vector<ObjectStep> steps_;
-};
-
-// The enqueued sequences form a tree. A state is a node of that tree and the position of the front.
-class QueueRules : public PlainRules {
- public:
-  QueueRules(const History& history, const std::vector<std::uint32_t>& operations);
-
-  bool drops(const RecordedOperation& operation) const;
-  void prepare(const Object& object);
-  std::uint32_t initial() const { return initial_; }
-  bool pure(std::uint32_t step) const { return operation(step).outcome == Observed::refused; }
-  bool apply(std::uint32_t step, std::uint32_t& state);
-  // If values are distinct and all dequeues known, a value is never enqueued behind one that is
-  // dequeued strictly later.
-  bool may_go(std::uint32_t from, std::uint32_t to, std::uint32_t step, std::uint32_t) const;
-  std::uint32_t urgency(std::uint32_t step, std::uint32_t returning) const;
+  StateIndex enqueued(StateIndex state, Word value);
+  // These two REQUIRE a queue that is not empty.
+  StateIndex dequeued(StateIndex state);
+  Word front(StateIndex state) const { return nodes_[states_[state].front].value; }
+  std::vector<Word> elements(StateIndex state) const;
   std::uint64_t bytes() const;
-  std::string say(std::uint32_t state) const;
 
  private:
+  using NodeIndex = Index<struct QueueNodeTag>;
+  static constexpr NodeIndex root{0};
   struct Node {
     Word value = nil;
-    std::uint32_t parent = 0;
-    std::uint32_t jump = 0;  // an ancestor further up, for the way to the front
+    NodeIndex parent = root;
+    NodeIndex jump = root;  // This ancestor shortens the way to the front.
     std::uint32_t depth = 0;
-    std::uint32_t latest = 0;  // the latest dequeue call of any value on the path
   };
-  struct State {
-    std::uint32_t node = 0;
-    std::uint32_t front = 0;  // the node at the front; 0 for an empty queue
-  };
-  struct Taken {
-    std::uint32_t called = never;
-    std::uint32_t returned = never;
+  struct Ends {
+    NodeIndex back = root;
+    NodeIndex front = root;
   };
 
-  std::uint32_t enqueued(std::uint32_t state, Word value);
-  std::uint32_t dequeued(std::uint32_t state);
-  std::uint32_t state_of(State state);
-  std::uint32_t ancestor(std::uint32_t node, std::uint32_t depth) const;
-  Taken taken(Word value) const;
+  StateIndex state_of(Ends ends);
+  NodeIndex ancestor(NodeIndex node, std::uint32_t depth) const;
 
-  WordTable values_;          // that are known to be dequeued
-  std::vector<Taken> taken_;  // by value
-  bool ordered_ = true;       // whether may_go() can prune
-  std::vector<Node> nodes_{Node{}};
+  ByIndex<NodeIndex, Node> nodes_{1};
   PairTable children_;
-  std::vector<State> states_{State{}};
+  ByIndex<StateIndex, Ends> states_{1};
   PairTable state_numbers_;
-  std::uint32_t initial_ = 0;
 };
 
-// A state is the holder and its token.
-class LockRules : public PlainRules {
+class QueueRules : public DefaultRules {
  public:
-  LockRules(const History& history, const std::vector<std::uint32_t>& operations);
+  QueueRules(const History& history, const OperationList& operations);
 
-  bool drops(const RecordedOperation&) const { return false; }
   void prepare(const Object& object);
-  std::uint32_t initial() const { return initial_; }
-  bool pure(std::uint32_t step) const { return operation(step).outcome == Observed::refused; }
-  bool apply(std::uint32_t step, std::uint32_t& state);
-  std::uint32_t urgency(std::uint32_t step, std::uint32_t returning) const {
-    return step == returning ? 0 : steps_[step].returned;
+  StateIndex initial() const { return initial_; }
+  StateIndex after(StepIndex step, StateIndex state);
+  bool is_read_only(StepIndex step) const {
+    return object_->operation(step).outcome == Observed::refused;
   }
-  std::uint64_t bytes() const {
-    return owners_.bytes() + holders_.capacity() * 4 + states_.capacity() * sizeof(State) +
-           state_numbers_.bytes();
-  }
-  std::string say(std::uint32_t state) const;
+  std::string say(StateIndex state) const;
+  std::uint64_t bytes() const { return states_.bytes() + dequeued_.bytes(); }
 
- protected:
-  struct State {
-    std::uint32_t holder = 0;  // 0: nobody
+  bool is_unobserved(const RecordedOperation& operation) const;
+  Position urgency(StepIndex step, Position usual) const;
+
+ private:
+  const Object* object_ = nullptr;
+  QueueStates states_;
+  StateIndex initial_ = QueueStates::empty;
+  WordTable dequeued_;
+  std::vector<Position> last_dequeued_at_;  // This is in the order of `dequeued_`.
+};
+
+// A state is the holder and a token. A fenced lock keeps the last token after a release.
+class LockRules : public DefaultRules {
+ public:
+  LockRules(const History& history, const OperationList& operations, bool is_fenced);
+
+  void prepare(const Object& object);
+  StateIndex initial() const { return initial_; }
+  StateIndex after(StepIndex step, StateIndex state);
+  bool is_read_only(StepIndex step) const {
+    return object_->operation(step).outcome == Observed::refused;
+  }
+  std::string say(StateIndex state) const;
+  std::uint64_t bytes() const {
+    return owner_of_.bytes() + states_.bytes() + state_numbers_.bytes();
+  }
+
+ private:
+  using OwnerIndex = Index<struct OwnerTag>;
+  struct Grant {
+    OwnerIndex owner;  // A free lock has none.
     Word token = nil;
   };
-  std::uint32_t state_of(State state);
-  bool release(std::uint32_t step, std::uint32_t& state, State freed);
+  StateIndex state_of(Grant grant);
+  StateIndex after_acquire(StepIndex step, StateIndex state);
+  StateIndex after_fenced_acquire(StepIndex step, StateIndex state);
 
-  std::vector<std::uint32_t> holders_;  // by step
-  std::vector<State> states_{State{}};
-
- private:
+  bool is_fenced_;
+  const Object* object_ = nullptr;
   WordTable owners_;
+  ByIndex<StepIndex, OwnerIndex> owner_of_;
+  ByIndex<StateIndex, Grant> states_;
   PairTable state_numbers_;
-  std::uint32_t initial_ = 0;
+  StateIndex initial_;
 };
 
-// A state is the holder and the last token issued, which outlasts a release.
-class FencedLockRules : public LockRules {
+// A state is the decided value, or nil.
+class ConsensusRules : public DefaultRules {
  public:
-  using LockRules::LockRules;
-  bool apply(std::uint32_t step, std::uint32_t& state);
-};
+  ConsensusRules(const History& history, const OperationList& operations);
 
-// State 0 is undecided; any other state is the decided value.
-class ConsensusRules : public PlainRules {
- public:
-  ConsensusRules(const History& history, const std::vector<std::uint32_t>& operations);
+  void prepare(const Object& object) { object_ = &object; }
+  StateIndex initial() const { return initial_; }
+  StateIndex after(StepIndex step, StateIndex state);
+  bool is_read_only(StepIndex) const { return false; }
+  std::string say(StateIndex state) const;
+  std::uint64_t bytes() const { return states_.bytes() + told_.bytes(); }
 
-  bool drops(const RecordedOperation& operation) const;
-  void prepare(const Object& object);
-  std::uint32_t initial() const { return initial_; }
-  bool pure(std::uint32_t) const { return false; }
-  bool apply(std::uint32_t step, std::uint32_t& state) const;
-  bool useless(std::uint32_t step, std::uint32_t to) const { return to != proposed_[step]; }
-  std::uint32_t urgency(std::uint32_t step, std::uint32_t returning) const {
-    return step == returning ? 0 : steps_[step].returned;
+  bool is_unobserved(const RecordedOperation& operation) const {
+    return told_.find(operation.argument) == WordTable::none;
   }
-  std::uint64_t bytes() const { return values_.bytes() + proposed_.capacity() * 8; }
-  std::string say(std::uint32_t state) const;
+  bool commutes(StateIndex state, const OpenSteps&) const { return states_.word(state) != nil; }
 
  private:
-  WordTable values_;                     // a state is the number here plus one
-  std::vector<std::uint32_t> proposed_;  // by step: the state that it would decide on
-  std::vector<std::uint32_t> told_;      // by step: the state that it returned, or 0
-  std::uint32_t initial_ = 0;
+  const Object* object_ = nullptr;
+  WordTable told_;  // These are the answers of the known proposals.
+  WordTable states_;
+  StateIndex initial_;
 };
 
-// A state is a sum, or 0 once no operation observes the sum any more. Additions commute, so their
-// order matters only while a read is open or if additions return sums.
-class CounterRules : public PlainRules {
+// A state is a sum.
+class CounterRules : public DefaultRules {
  public:
-  CounterRules(const History& history, const std::vector<std::uint32_t>& operations);
+  CounterRules(const History& history, const OperationList& operations);
 
-  bool drops(const RecordedOperation& operation) const;
   void prepare(const Object& object);
-  std::uint32_t initial() const { return 1; }
-  bool pure(std::uint32_t step) const { return operation(step).action == Action::read; }
-  bool apply(std::uint32_t step, std::uint32_t& state);
-  std::uint32_t canonical(std::uint32_t state, std::uint32_t position) const {
-    return last_read_ < position ? 0 : state;
+  StateIndex initial() const { return unobserved.next(); }
+  StateIndex after(StepIndex step, StateIndex state);
+  bool is_read_only(StepIndex step) const {
+    return object_->operation(step).action == Action::read;
   }
-  bool only_itself(std::uint32_t step) const {
-    return !adds_see_ && operation(step).action == Action::add;
-  }
-  std::uint32_t useful_until(std::uint32_t) const { return last_read_; }
-  std::uint32_t urgency(std::uint32_t step, std::uint32_t returning) const {
-    return step == returning ? 0 : steps_[step].returned;
-  }
+  std::string say(StateIndex state) const;
   std::uint64_t bytes() const { return sums_.bytes(); }
-  std::string say(std::uint32_t state) const;
+
+  bool is_unobserved(const RecordedOperation& operation) const {
+    return operation.action == Action::read || operation.argument == 0;
+  }
+  Position useful_until(StepIndex) const { return last_observed_; }
+  StateIndex merged(StateIndex state, Position position) const {
+    return last_observed_ < position ? unobserved : state;
+  }
+  bool commutes(StateIndex, const OpenSteps& open) const;
 
  private:
-  WordTable sums_;               // a state is the number here plus one
-  std::uint32_t last_read_ = 0;  // the last return that observes the sum
-  bool adds_see_ = false;        // whether an addition returned the sum
+  static constexpr StateIndex unobserved{0};
+  Word sum_of(StateIndex state) const { return sums_.word(state - 1); }
+
+  const Object* object_ = nullptr;
+  WordTable sums_;
+  Position last_observed_{0};  // This is the last return that tells the sum.
+  bool additions_return_sums_ = false;
 };
 
 }  // namespace ballast::history

@@ -10,6 +10,7 @@
 #include <initializer_list>
 #include <limits>
 
+#include "sim/base/assert.h"
 #include "sim/base/sort.h"
 #include "sim/history/linearizability/direct.h"
 
@@ -20,7 +21,7 @@ namespace {
 // which leaves one moment before it and one after it for other operations.
 using Moment = std::uint64_t;
 constexpr Moment never_ends = std::numeric_limits<Moment>::max();
-constexpr Moment at_event(std::uint32_t position) { return (Moment{position} + 1) * 4; }
+constexpr Moment at_event(Position position) { return (Moment{position} + 1) * 4; }
 constexpr Moment after_event(std::size_t position) { return (Moment{position} + 1) * 4 + 2; }
 
 struct Interval {
@@ -30,8 +31,8 @@ struct Interval {
 
 // The enqueue and the dequeue of one value. A value that stays is dequeued at infinity.
 struct Delivery {
-  std::uint32_t enqueue = never;  // steps
-  std::uint32_t dequeue = never;
+  StepIndex enqueue;
+  StepIndex dequeue;
   Interval in;
   Interval out{never_ends, never_ends};
 
@@ -42,7 +43,7 @@ struct Delivery {
 
 class Queue {
  public:
-  Queue(const History& history, const std::vector<std::uint32_t>& operations) : history_(history) {
+  Queue(const History& history, const OperationList& operations) : history_(history) {
     for (const Word value : history.values.elements(history.initial_of(operations))) {
       RecordedOperation enqueue;
       enqueue.action = Action::enqueue;
@@ -63,19 +64,18 @@ class Queue {
   }
 
  private:
-  const RecordedOperation& op(std::uint32_t step) const {
+  const RecordedOperation& op(StepIndex step) const {
     return step < first_.size() ? first_[step] : history_.operations[object_.steps[step].operation];
   }
-  Interval interval(std::uint32_t step) const {
+  Interval interval(StepIndex step) const {
     const ObjectStep& s = object_.steps[step];
     return {at_event(s.called), s.returned == never ? never_ends : at_event(s.returned)};
   }
 
   // Returns false if the algorithm does not apply to these operations.
   bool collect() {
-    const auto count = static_cast<std::uint32_t>(object_.steps.size());
-    deliveries_.reserve(count / 2 + 1);
-    for (std::uint32_t i = 0; i < count; ++i) {
+    deliveries_.reserve(object_.steps.size() / 2 + 1);
+    for (const StepIndex i : object_.steps.indexes()) {
       const RecordedOperation& each = op(i);
       if (each.action == Action::enqueue) {
         Delivery& delivery = delivery_of(each.argument);
@@ -158,6 +158,7 @@ class Queue {
       holding += held[i];
       no_value[i] = holding == 0;
     }
+    SIM_ASSERT(holding == 0, "each value that is held is also taken");
     return count_takers(no_value);
   }
   static std::size_t position(Moment moment) { return moment / 4 - 1; }
@@ -176,13 +177,13 @@ class Queue {
     }
     std::size_t over = left.size();       // enqueues that have ended
     std::size_t called = takers_.size();  // unknown dequeues that have begun
-    next_empty_.assign(object_.events.size() + 1, none);
+    next_empty_.resize(object_.events.size() + 1);
     for (std::size_t i = object_.events.size(); i-- > 0;) {
       const Moment moment = after_event(i);
       while (over > 0 && left[over - 1].at > moment) --over;
       while (called > 0 && interval(takers_[called - 1]).call > moment) --called;
       const bool may_be_empty = no_value[i] && over <= called;
-      next_empty_[i] = may_be_empty ? static_cast<std::uint32_t>(i) : next_empty_[i + 1];
+      next_empty_[i] = may_be_empty ? Position(i) : next_empty_[i + 1];
     }
     return true;
   }
@@ -190,10 +191,10 @@ class Queue {
   // Each dequeue that found nothing takes effect at the first moment that allows it.
   bool part() {
     for (SortEntry& each : empties_) {
-      const ObjectStep& step = object_.steps[each.index];
-      const std::uint32_t after = next_empty_[step.called];
-      if (after == none || after >= step.returned) {
-        blame({each.index});
+      const ObjectStep& step = object_.steps[StepIndex(each.index)];
+      const Position after = next_empty_[step.called];
+      if (after >= step.returned) {
+        blame({StepIndex(each.index)});
         return false;
       }
       each.at = after_event(after);
@@ -282,15 +283,15 @@ class Queue {
     return true;
   }
 
-  void blame(std::initializer_list<std::uint32_t> steps) {
-    for (const std::uint32_t step : steps) {
+  void blame(std::initializer_list<StepIndex> steps) {
+    for (const StepIndex step : steps) {
       if (step != never && step >= first_.size()) {
         because_.push_back(object_.steps[step].operation);
       }
     }
   }
 
-  std::vector<std::uint32_t> merge() const {
+  OperationList merge() const {
     std::vector<SortEntry> moves = empties_;
     moves.reserve(object_.steps.size());
     Moment in = 0;
@@ -309,15 +310,14 @@ class Queue {
       moves.push_back({out, each.dequeue});
     }
     sort_ascending(moves);  // stable: on a tie, enqueues stay in front
-    std::vector<std::uint32_t> witness;
+    OperationList witness;
     witness.reserve(moves.size());
     for (const SortEntry& each : moves) {
-      if (each.index >= first_.size()) witness.push_back(object_.steps[each.index].operation);
+      if (each.index >= first_.size())
+        witness.push_back(object_.steps[StepIndex(each.index)].operation);
     }
     return witness;
   }
-
-  static constexpr std::uint32_t none = 0xFFFFFFFF;
 
   const History& history_;
   std::vector<RecordedOperation> first_;  // enqueues of the initial values: the first steps
@@ -325,16 +325,16 @@ class Queue {
   WordTable values_;
   std::vector<Delivery> deliveries_;
   bool taken_twice_ = false;
-  std::vector<SortEntry> empties_;         // dequeues that found nothing
-  std::vector<std::uint32_t> takers_;      // unknown dequeues, by call
-  std::vector<std::uint32_t> next_empty_;  // by event: the next after which the queue may be empty
-  std::vector<std::uint32_t> line_;        // of deliveries
-  std::vector<std::uint32_t> because_;     // operations
+  std::vector<SortEntry> empties_;    // dequeues that found nothing
+  std::vector<StepIndex> takers_;     // unknown dequeues, by call
+  std::vector<Position> next_empty_;  // by event: the next after which the queue may be empty
+  std::vector<std::uint32_t> line_;   // of deliveries
+  OperationList because_;
 };
 
 }  // namespace
 
-Direct linearize_queue(const History& history, const std::vector<std::uint32_t>& operations) {
+Direct linearize_queue(const History& history, const OperationList& operations) {
   return Queue(history, operations).judge();
 }
 

@@ -14,7 +14,7 @@ constexpr std::size_t max_core = 100;  // operations
 
 class Reason {
  public:
-  Reason(const History& history, Model model, const std::vector<std::uint32_t>& all,
+  Reason(const History& history, Model model, const OperationList& all,
          const Explanation& explanation)
       : history_(history),
         model_(model),
@@ -23,7 +23,7 @@ class Reason {
         explanation_(explanation) {
     // Matching patterns in a large core costs too much, so use only the failing operation.
     if (explanation.core.size() <= max_core) {
-      for (const std::uint32_t index : explanation.core) {
+      for (const OperationIndex index : explanation.core) {
         core_.push_back(&history.operations[index]);
       }
     } else if (explanation.stuck != never) {
@@ -69,7 +69,7 @@ class Reason {
  private:
   // "read -> 3 (1.204 s to 1.210 s)"
   std::string name(const RecordedOperation& op) {
-    named_.push_back(static_cast<std::uint32_t>(&op - history_.operations.data()));
+    named_.push_back(OperationIndex(static_cast<std::size_t>(&op - history_.operations.data())));
     const std::string end = op.known() ? say_time(history_, op.ended) : "unknown";
     return say(op, history_.values) + " (" + say_time(history_, op.invoked) + " to " + end + ")";
   }
@@ -106,7 +106,7 @@ class Reason {
   }
   std::vector<const RecordedOperation*> writers(Word word) const {
     std::vector<const RecordedOperation*> found;
-    for (const std::uint32_t index : all_) {
+    for (const OperationIndex index : all_) {
       if (leaves(history_.operations[index], word)) found.push_back(&history_.operations[index]);
     }
     return found;
@@ -152,7 +152,7 @@ class Reason {
       if (!writer->known()) return "";
       if (last == nullptr || writer->returned > last->returned) last = writer;
     }
-    for (const std::uint32_t index : all_) {
+    for (const OperationIndex index : all_) {
       const RecordedOperation& other = history_.operations[index];
       if (!overwrites(other, read.result) || other.returned > read.called) continue;
       if (last != nullptr && other.called < last->returned) continue;
@@ -216,7 +216,7 @@ class Reason {
   std::string of_queue() {
     const auto with = [&](Action action, Word word) {
       std::vector<const RecordedOperation*> found;
-      for (const std::uint32_t index : all_) {
+      for (const OperationIndex index : all_) {
         const RecordedOperation& op = history_.operations[index];
         const Word of = action == Action::enqueue ? op.argument : op.result;
         const bool seen = action == Action::enqueue || op.outcome == Observed::ok;
@@ -265,7 +265,7 @@ class Reason {
 
   // Whether a dequeue that took the value, or may have, began before that.
   bool may_be_taken(Word word, std::uint32_t before) const {
-    return std::any_of(all_.begin(), all_.end(), [&](std::uint32_t index) {
+    return std::any_of(all_.begin(), all_.end(), [&](OperationIndex index) {
       const RecordedOperation& op = history_.operations[index];
       return op.action == Action::dequeue && op.called < before &&
              (!op.known() || (op.outcome == Observed::ok && op.result == word));
@@ -290,7 +290,7 @@ class Reason {
       for (const RecordedOperation* b : core_) {
         if (b == a || b->action != Action::acquire || b->outcome != Observed::ok) continue;
         if (a->returned > b->returned || a->owner == b->owner) continue;
-        const bool released = std::any_of(all_.begin(), all_.end(), [&](std::uint32_t index) {
+        const bool released = std::any_of(all_.begin(), all_.end(), [&](OperationIndex index) {
           const RecordedOperation& op = history_.operations[index];
           return op.action == Action::release && op.owner == a->owner && op.called < b->returned &&
                  op.returned > a->called;
@@ -311,7 +311,7 @@ class Reason {
       if (a->action != Action::acquire || a->outcome != Observed::ok) continue;
       const Word before = std::max<Word>(holder_of(first_, history_.values).token, 0);
       Word most = before;
-      for (const std::uint32_t index : all_) {
+      for (const OperationIndex index : all_) {
         const RecordedOperation& op = history_.operations[index];
         const bool grants = op.action == Action::acquire && op.outcome != Observed::refused;
         most += grants && op.called < a->returned ? 1 : 0;
@@ -322,7 +322,7 @@ class Reason {
                (most - before == 1 ? " time" : " times") +
                (before > 0 ? " after token " + std::to_string(before) : "");
       }
-      for (const std::uint32_t index : all_) {
+      for (const OperationIndex index : all_) {
         const RecordedOperation& b = history_.operations[index];
         const bool granted = b.action == Action::acquire && b.outcome == Observed::ok;
         if (granted && b.result == a->result && b.owner != a->owner) {
@@ -341,7 +341,7 @@ class Reason {
     if (earlier != nullptr && earlier->returned > read.called) return "";
     Word least = 0;
     Word most = 0;
-    for (const std::uint32_t index : all_) {
+    for (const OperationIndex index : all_) {
       const RecordedOperation& op = history_.operations[index];
       if (op.action != Action::add || op.called > read.returned) continue;
       if (earlier != nullptr && op.returned < earlier->called) continue;
@@ -391,7 +391,7 @@ class Reason {
                value(first_) + " was from the start";
       }
       const RecordedOperation* first = nullptr;
-      for (const std::uint32_t index : all_) {
+      for (const OperationIndex index : all_) {
         const RecordedOperation& each = history_.operations[index];
         if (each.argument == op->result && (first == nullptr || each.called < first->called)) {
           first = &each;
@@ -424,15 +424,15 @@ class Reason {
   const History& history_;
   Model model_;
   Word first_;  // what the object held before all operations
-  const std::vector<std::uint32_t>& all_;
+  const OperationList& all_;
   const Explanation& explanation_;
   std::vector<const RecordedOperation*> core_;
-  std::vector<std::uint32_t> named_;
+  OperationList named_;
 };
 
 }  // namespace
 
-Because reason(const History& history, Model model, const std::vector<std::uint32_t>& all,
+Because reason(const History& history, Model model, const OperationList& all,
                const Explanation& explanation) {
   return Reason(history, model, all, explanation).find();
 }

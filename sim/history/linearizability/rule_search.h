@@ -1,339 +1,283 @@
-// Wing and Gong's search for a linearization ("Testing and verifying concurrent objects", 1993)
-// with Lowe's cache of configurations ("Testing for linearizability", 2017). The search walks along
-// the events of one object. It branches only where an operation returns that has not yet taken
-// effect (just-in-time linearization), so its cost follows concurrency rather than length. It runs
-// depth first, because breadth first would keep every open order.
+// Wing and Gong's search for a linearization ("Testing and verifying concurrent objects", 1993), in
+// the just-in-time form of Lowe ("Testing for linearizability", 2017). ../README.md works through
+// an example, and pruning.h has the rules by which it skips orders.
 //
-// - Read-only ("pure") operations take effect as early as possible.
-// - Unknown operations never return. Among identical ones, the earliest take effect first.
-// - A configuration is pruned by one that used a subset of its unknown operations.
-// - Open operations form a bit set, so memory follows concurrency.
-// - The rules of the model merge equivalent states and prune useless steps.
+// The search walks along the calls and returns of one object. It branches only where an operation
+// returns that has not taken effect, so its cost follows the concurrency and not the length. It
+// runs depth first, because breadth first would keep every open order.
 #pragma once
 
-#include <algorithm>
-#include <bit>
 #include <cstdint>
 #include <utility>
 #include <vector>
 
-#include "sim/history/linearizability/configurations.h"
-#include "sim/history/linearizability/object.h"
+#include "sim/history/linearizability/branches.h"
+#include "sim/history/linearizability/model_rules.h"
 #include "sim/history/linearizability/search.h"
 
 namespace ballast::history {
 
-// The part of a search that does not depend on the model. All models share one compiled copy.
-class SearchState : public AnySearch {
+// Returns the operations that Rule::unobserved_unknown leaves.
+template <ModelRules Rules>
+OperationList observed_operations(const History& history, OperationList all, const Rules& rules) {
+  std::erase_if(all, [&](OperationIndex each) {
+    return !history.operations[each].known() && rules.is_unobserved(history.operations[each]);
+  });
+  return all;
+}
+
+template <ModelRules Rules>
+class Search final : public AnySearch {
  public:
-  ~SearchState() override;
-  std::vector<std::uint32_t> witness() const override { return in_operations(path_); }
-  // Among many unknown operations, one configuration takes thousands of comparisons and candidates.
-  // These count too, so that a limit on this number is a limit on the time.
-  std::uint64_t nodes() const final { return nodes_ + (seen_.comparisons() + considered_) / 32; }
+  // `rules` must have been made for these operations, and not yet prepared.
+  Search(const History& history, const OperationList& operations, Rules rules,
+         SearchOptions options)
+      : options_(options),
+        object_(make_object(history,
+                            uses(Rule::unobserved_unknown)
+                                ? observed_operations(history, operations, rules)
+                                : operations,
+                            uses(Rule::identical_unknown))),
+        rules_(prepared(std::move(rules))),
+        state_(rules_.initial()),
+        open_(object_.places),
+        unknown_(object_, expiries()),
+        branches_(open_.done().size()),
+        visited_(open_.done().size(), uses(Rule::fewer_unknown_used)) {}
+  Search(const Search&) = delete;
 
- protected:
-  // A configuration at which the search branches, and what is left to try there.
-  struct Frame {
-    std::uint32_t position = 0;
-    std::uint32_t state = 0;
-    std::uint32_t used = 0;
-    std::uint32_t path = 0;        // length of path_
-    std::uint32_t candidates = 0;  // offset into candidates_
-    std::uint32_t next = 0;
-  };
-  struct Candidate {
-    std::uint32_t urgency = 0;
-    std::uint32_t step = 0;
-  };
-  struct Kind {
-    std::vector<std::uint32_t> members;  // identical unknown operations, by call
-    std::uint32_t called = 0;
-    std::uint32_t until = 0;  // the last position at which it is of use
-  };
-  struct Expiry {
-    std::uint32_t until = 0;
-    std::uint32_t kind = 0;
-  };
-  static constexpr std::size_t max_states = 8;
-
-  static std::uint64_t bit(std::uint32_t place) { return std::uint64_t{1} << (place % 64); }
-  const ObjectStep& step(std::uint32_t index) const { return object_.steps[index]; }
-  bool is_done(std::uint32_t place) const { return (done_[place / 64] & bit(place)) != 0; }
-
-  explicit SearchState(bool track);
-  void allocate();           // sizes all arrays for object_
-  void schedule_expiries();  // REQUIRES Kind::until to be set
-  // Makes the current configuration a branching point. Returns false if it was visited before.
-  bool push_frame();
-  void pop_frame();
-  void sort_candidates(std::size_t begin);
-  void use(std::uint32_t kind);  // counts one more unknown operation of this kind as done
-  void remember();               // records the furthest position, for stuck()
-  std::uint64_t state_bytes() const;
-  std::vector<std::uint32_t> in_operations(const std::vector<std::uint32_t>& steps) const;
-
-  void close(std::uint32_t index) {
-    const ObjectStep& s = step(index);
-    if (s.returned == never) {
-      if (--kinds_[s.place].called == 0) active_[s.place / 64] &= ~bit(s.place);
-      return;
-    }
-    open_[s.place / 64] &= ~bit(s.place);
-    open_pure_[s.place / 64] &= ~bit(s.place);
-  }
-  // Deactivates the unknown operations that can no longer be useful.
-  void expire() {
-    for (; expired_ < expiries_.size() && expiries_[expired_].until < position_; ++expired_) {
-      const std::uint32_t kind = expiries_[expired_].kind;
-      active_[kind / 64] &= ~bit(kind);
-    }
-  }
-
-  void mark(std::uint32_t index) {
-    done_[step(index).place / 64] |= bit(step(index).place);
-    path_.push_back(index);
-  }
-  template <class F>
-  void each_undone(const std::vector<std::uint64_t>& among, F f) {
-    for (std::uint32_t word = 0; word < words_; ++word) {
-      for (std::uint64_t rest = among[word] & ~done_[word]; rest != 0; rest &= rest - 1) {
-        f(at_[word * 64 + static_cast<std::uint32_t>(std::countr_zero(rest))]);
+  SearchStatus run(std::uint64_t more, std::uint64_t max_bytes) override {
+    const std::uint64_t limit = nodes() + more;
+    if (status_ == SearchStatus::running && arrivals_ == 0) arrive(max_bytes);
+    while (status_ == SearchStatus::running && nodes() < limit) {
+      if (branches_.empty()) {
+        status_ = SearchStatus::no;
+      } else if (const StepIndex step = branches_.next_candidate(); step.exists()) {
+        return_to_last_branch();
+        take(step);
+        arrive(max_bytes);
+      } else {
+        give_up_last_branch();
       }
     }
+    return status_;
   }
 
-  Object object_;
-  std::uint32_t words_ = 0;
-  bool track_ = false;
-  bool begun_ = false;
-  SearchStatus answer_ = SearchStatus::running;
-
-  // The current configuration.
-  std::uint32_t position_ = 0;
-  std::uint32_t state_ = 0;
-  std::uint32_t used_ = UsedSets::empty;
-  std::vector<std::uint64_t> done_;       // by place
-  std::vector<std::uint32_t> at_;         // the step at each place
-  std::vector<std::uint64_t> open_;       // by place
-  std::vector<std::uint64_t> open_pure_;  // the read-only subset of open_
-  std::vector<Kind> kinds_;
-  std::vector<std::uint64_t> active_;  // kinds that were called and may be of use
-  std::vector<Expiry> expiries_;       // by time
-  std::size_t expired_ = 0;            // the number of expiries passed
-  std::vector<std::uint32_t> path_;    // what took effect, in order
-
-  std::vector<Frame> frames_;
-  std::vector<std::uint64_t> saved_;  // done_ of each frame
-  std::vector<Candidate> candidates_;
-  Configurations seen_{0};
-  UsedSets sets_;
-  std::uint64_t nodes_ = 0;
-  std::uint64_t considered_ = 0;
-  std::uint64_t limit_ = 0;
-  std::uint64_t max_bytes_ = 0;
-
-  std::uint32_t deepest_ = 0;
-  bool deepest_kept_ = false;
-  std::vector<std::uint32_t> deepest_path_;
-  std::vector<std::uint32_t> deepest_states_;
-};
-
-// RegisterRules documents the functions that `Rules` must have.
-template <class Rules>
-class Search final : public SearchState {
- public:
-  // `track`: whether to remember where it got stuck.
-  Search(const History& history, const std::vector<std::uint32_t>& operations, bool track = false)
-      : Search(history, operations, Rules(history, operations), track) {}
-  Search(const History& history, const std::vector<std::uint32_t>& operations, Rules rules,
-         bool track)
-      : SearchState(track), rules_(std::move(rules)) {
-    std::vector<std::uint32_t> kept;
-    for (const std::uint32_t index : operations) {
-      if (!rules_.drops(history.operations[index])) kept.push_back(index);
-    }
-    object_ = make_object(history, kept);
-    rules_.prepare(object_);
-    allocate();
-    for (Kind& kind : kinds_) kind.until = rules_.useful_until(kind.members.front());
-    schedule_expiries();
-    state_ = rules_.initial();
-  }
-
-  SearchStatus run(std::uint64_t more, std::uint64_t bytes) override {
-    if (answer_ != SearchStatus::running) return answer_;
-    limit_ = nodes() + more;
-    max_bytes_ = bytes;
-    if (!begun_) {
-      begun_ = true;
-      apply_pure();
-      if (arrive()) return answer_;
-    }
-    while (nodes() < limit_) {
-      if (frames_.empty()) return answer_ = SearchStatus::no;
-      if (!try_next()) continue;
-      if (arrive()) return answer_;
-    }
-    return SearchStatus::running;
+  OperationList witness() const override {
+    SIM_ASSERT(status_ == SearchStatus::yes, "only a search that has succeeded has a witness");
+    return operations_of(order_);
   }
 
   Stuck stuck() const override {
-    Stuck stuck;
-    stuck.operation = object_.steps[object_.events[deepest_].step].operation;
-    stuck.order = in_operations(deepest_path_);
-    for (const std::uint32_t state : deepest_states_) {
+    SIM_ASSERT(status_ == SearchStatus::no && options_.explains,
+               "the search has noted its failure");
+    const Position position = furthest_.position();
+    Stuck stuck{object_.steps[object_.events[position].step].operation,
+                operations_of(furthest_.order()),
+                {},
+                {}};
+    for (const StateIndex state : furthest_.states()) {
       stuck.states.push_back(rules_.say(state));
-      const std::uint32_t awaited = rules_.awaited(state, deepest_);
-      if (stuck.awaited != never || awaited == never) continue;
-      stuck.awaited = object_.steps[awaited].operation;
+      const StepIndex awaited = rules_.awaited(state, position);
+      if (awaited.exists() && !stuck.awaited.exists())
+        stuck.awaited = object_.steps[awaited].operation;
     }
     return stuck;
   }
-  std::uint64_t bytes() const override { return state_bytes() + rules_.bytes(); }
+
+  // Among many unknown operations, one configuration takes thousands of comparisons and candidates.
+  // These count too, so that a limit on this number is a limit on the time.
+  std::uint64_t nodes() const override {
+    return arrivals_ + (visited_.comparisons() + kinds_considered_) / 32;
+  }
+  std::uint64_t explored() const override { return explored_; }
+  std::uint64_t bytes() const override {
+    return object_.bytes() + rules_.bytes() + unknown_.sets().bytes() + branches_.bytes() +
+           visited_.bytes() + order_.capacity() * sizeof(StepIndex);
+  }
 
  private:
-  // --- The events ----------------------------------------------------------------------------
+  bool uses(Rule rule) const { return options_.pruning.has(rule); }
+  bool uses_index() const { return rules_.has_index() && uses(Rule::indexed_appends); }
 
-  void open(std::uint32_t index) {
-    const ObjectStep& s = step(index);
-    if (s.returned == never) {
-      ++kinds_[s.place].called;
-      active_[s.place / 64] |= bit(s.place);
-      return;
-    }
-    at_[s.place] = index;
-    open_[s.place / 64] |= bit(s.place);
-    if (rules_.pure(index)) open_pure_[s.place / 64] |= bit(s.place);
+  Rules prepared(Rules rules) const {
+    rules.prepare(object_);
+    return rules;
   }
-  void rewind(std::uint32_t position) {
-    while (position_ > position) {
-      const ObjectEvent& event = object_.events[--position_];
-      event.is_return ? open(event.step) : close(event.step);
+  ByIndex<KindIndex, Position> expiries() const {
+    ByIndex<KindIndex, Position> until(object_.kinds);
+    if (object_.kinds == 0 || !uses(Rule::expired_unknown)) return until;
+    for (const StepIndex step : object_.steps.indexes()) {
+      if (!object_.steps[step].known()) until[object_.steps[step].kind] = rules_.useful_until(step);
     }
-    for (; expired_ > 0 && expiries_[expired_ - 1].until >= position_; --expired_) {
-      const std::uint32_t kind = expiries_[expired_ - 1].kind;
-      if (kinds_[kind].called > 0) active_[kind / 64] |= bit(kind);
-    }
+    return until;
   }
-  // Applies every open read-only operation that is legal in the current state.
-  void apply_pure() {
-    each_undone(open_pure_, [&](std::uint32_t index) {
-      std::uint32_t state = state_;
-      if (rules_.apply(index, state)) mark(index);
-    });
+  OperationList operations_of(const std::vector<StepIndex>& steps) const {
+    OperationList operations;
+    operations.reserve(steps.size());
+    for (const StepIndex each : steps) operations.push_back(object_.steps[each].operation);
+    return operations;
   }
 
-  // Walks to the next return of an operation that has not taken effect. False at the end.
+  // --- Moving along the events -------------------------------------------------------------------
+
+  // Walks to the next return of an operation that has not taken effect. Returns false at the end.
   bool advance() {
-    for (; position_ < object_.events.size(); ++position_) {
+    for (const Position end = object_.events.fresh(); position_ < end;
+         position_ = position_.next()) {
       const ObjectEvent& event = object_.events[position_];
-      const ObjectStep& s = step(event.step);
+      const ObjectStep& step = object_.steps[event.step];
       if (event.is_return) {
-        if (!is_done(s.place)) return true;
-        done_[s.place / 64] &= ~bit(s.place);
-        close(event.step);
+        if (!open_.is_done(step.place)) return true;
+        open_.close(step.place);
+      } else if (!step.known()) {
+        unknown_.call(step.kind);
       } else {
-        open(event.step);
-        if (s.returned == never || !rules_.pure(event.step)) continue;
-        std::uint32_t state = state_;
-        if (rules_.apply(event.step, state)) mark(event.step);
+        const bool is_read_only = rules_.is_read_only(event.step);
+        open_.open(event.step, step.place, is_read_only);
+        if (is_read_only && uses(Rule::eager_reads)) take_if_legal(event.step);
       }
     }
     return false;
   }
 
-  // --- The search ----------------------------------------------------------------------------
-
-  // Advances to the next branching point. Returns true if the search is finished.
-  bool arrive() {
-    if (!advance()) {
-      answer_ = SearchStatus::yes;
-      return true;
-    }
-    state_ = rules_.canonical(state_, position_);
-    if ((++nodes_ & 1023) == 0 || seen_.growth() > (std::uint64_t{1} << 20)) {
-      if (bytes() + seen_.growth() > max_bytes_) {
-        answer_ = SearchStatus::out_of_memory;
-        return true;
+  void return_to_last_branch() {
+    const Configuration branch = branches_.configuration();
+    SIM_ASSERT(branch.position <= position_ && branches_.taken() <= order_.size(),
+               "a branch lies on the way to the present configuration");
+    while (position_ > branch.position) {
+      position_ = position_.previous();
+      const ObjectEvent& event = object_.events[position_];
+      const ObjectStep& step = object_.steps[event.step];
+      if (event.is_return) {
+        open_.open(event.step, step.place, rules_.is_read_only(event.step));
+      } else if (step.known()) {
+        open_.close(step.place);
+      } else {
+        unknown_.take_back_call(step.kind);
       }
     }
-    if (push_frame()) collect();
-    return false;
+    state_ = branch.state;
+    open_.restore_done(branch.done);
+    unknown_.restore_used(branch.used);
+    order_.resize(branches_.taken());
   }
 
-  void consider(std::uint32_t index, std::uint32_t returning) {
-    std::uint32_t state = state_;
-    if (!rules_.apply(index, state)) return;
-    state = rules_.canonical(state, position_);
-    if (index != returning && rules_.useless(index, state)) return;
-    if (!rules_.may_go(state_, state, index, position_)) return;
-    candidates_.push_back({rules_.urgency(index, returning), index});
+  // --- Letting operations take effect ------------------------------------------------------------
+
+  StateIndex merged(StateIndex state) {
+    return uses(Rule::merged_states) ? rules_.merged(state, position_) : state;
+  }
+  void add_to_order(StepIndex known) {
+    open_.set_done(object_.steps[known].place);
+    order_.push_back(known);
+  }
+  void take_if_legal(StepIndex read) {
+    if (rules_.after(read, state_).exists()) add_to_order(read);
   }
 
-  void consider_kind(std::uint32_t kind, std::uint32_t returning) {
-    ++considered_;
-    const std::uint32_t used = sets_.count(used_, kind);
-    if (used < kinds_[kind].called) consider(kinds_[kind].members[used], returning);
-  }
-
-  // Collects the operations that can take effect next, in the order in which to try them.
-  void collect() {
-    const std::uint32_t returning = object_.events[position_].step;
-    const std::size_t begin = candidates_.size();
-    bool looks = false;
-    each_undone(open_pure_, [&](std::uint32_t) { looks = true; });
-    if (!looks && rules_.only_itself(returning)) {
-      consider(returning, returning);
-      return;
-    }
-    each_undone(open_, [&](std::uint32_t index) { consider(index, returning); });
-    expire();
-    if (rules_.knows_kinds()) {
-      for (const std::uint32_t kind : rules_.kinds_at(state_)) {
-        if ((active_[kind / 64] & bit(kind)) != 0) consider_kind(kind, returning);
-      }
-    } else {
-      for (std::uint32_t word = 0; word < active_.size(); ++word) {
-        for (std::uint64_t rest = active_[word]; rest != 0; rest &= rest - 1) {
-          consider_kind(word * 64 + static_cast<std::uint32_t>(std::countr_zero(rest)), returning);
-        }
-      }
-    }
-    if (candidates_.size() > begin + 1) sort_candidates(begin);
-  }
-
-  // Takes the next candidate of the last frame. False if it has none left.
-  bool try_next() {
-    Frame& frame = frames_.back();
-    if (frame.next == candidates_.size()) {
-      pop_frame();
-      return false;
-    }
-    rewind(frame.position);
-    path_.resize(frame.path);
-    std::copy(saved_.end() - words_, saved_.end(), done_.begin());
-    state_ = frame.state;
-    used_ = frame.used;
-    const std::uint32_t index = candidates_[frame.next++].step;
-    if (rules_.overwrites(index)) {
-      each_undone(open_, [&](std::uint32_t other) {
-        if (other != index && rules_.absorbed(other, position_)) mark(other);
+  void take(StepIndex step) {
+    if (rules_.overwrites(step) && uses(Rule::absorbed_writes)) {
+      open_.each_waiting([&](StepIndex other) {
+        if (other != step && rules_.is_dead_write(other, position_)) add_to_order(other);
       });
     }
-    rules_.apply(index, state_);
-    state_ = rules_.canonical(state_, position_);
-    if (step(index).returned == never) {
-      if (!rules_.knows_kinds()) use(step(index).place);
-      path_.push_back(index);
+    const StateIndex next = rules_.after(step, state_);
+    SIM_ASSERT(next.exists(), "a candidate is legal in the state of its branch");
+    state_ = merged(next);
+    if (object_.steps[step].known()) {
+      add_to_order(step);
     } else {
-      mark(index);
+      if (!uses_index()) unknown_.use(object_.steps[step].kind, position_);
+      order_.push_back(step);
     }
-    apply_pure();
-    return true;
+    if (uses(Rule::eager_reads))
+      open_.each_waiting_read([&](StepIndex read) { take_if_legal(read); });
   }
 
+  // --- Branching ---------------------------------------------------------------------------------
+
+  // Goes on to the next configuration that leaves a choice, and branches there unless it is pruned.
+  void arrive(std::uint64_t max_bytes) {
+    if (!advance()) {
+      status_ = SearchStatus::yes;
+      return;
+    }
+    state_ = merged(state_);
+    // Adding up the bytes takes time, so that happens only now and then.
+    if ((++arrivals_ % 1024 == 0 || visited_.growth() > (std::uint64_t{1} << 20)) &&
+        bytes() + visited_.growth() > max_bytes) {
+      status_ = SearchStatus::out_of_memory;
+      return;
+    }
+    if (options_.explains) furthest_.visit(position_, state_);
+    const Configuration here{position_, state_, open_.done(), unknown_.used()};
+    if (uses(Rule::visited_configurations) && !visited_.add(here, unknown_.sets())) return;
+    ++explored_;
+    branches_.push(here, order_.size());
+    collect_candidates();
+  }
+
+  void collect_candidates() {
+    const StepIndex returning = object_.events[position_].step;
+    if (rules_.commutes(state_, open_) && uses(Rule::commuting_operations))
+      return consider(returning, returning);
+    open_.each_waiting([&](StepIndex step) { consider(step, returning); });
+    const auto consider_kind = [&](KindIndex kind) {
+      ++kinds_considered_;
+      const StepIndex step = unknown_.next_unused(kind, position_);
+      if (step.exists()) consider(step, returning);
+    };
+    if (uses_index()) {
+      for (const KindIndex kind : rules_.indexed_kinds(state_)) consider_kind(kind);
+    } else {
+      unknown_.each_active(position_, consider_kind);
+    }
+    branches_.sort_candidates();
+  }
+
+  void consider(StepIndex step, StepIndex returning) {
+    const StateIndex next = rules_.after(step, state_);
+    if (!next.exists()) return;
+    const Transition transition{step, state_, merged(next), position_};
+    const ObjectStep& times = object_.steps[step];
+    if (step != returning && rules_.is_dead_write(step, position_) && uses(Rule::absorbed_writes))
+      return;
+    if (!times.known() && uses(Rule::unknown_on_demand) &&
+        !rules_.is_in_demand(transition.to, open_))
+      return;
+    if (!rules_.may_leave(transition) && uses(Rule::stay_until_read)) return;
+    branches_.add_candidate(step,
+                            rules_.urgency(step, step == returning ? Position(0) : times.returned));
+  }
+
+  void give_up_last_branch() {
+    if (options_.explains) {
+      furthest_.leave(branches_.configuration().position,
+                      std::span(order_).first(branches_.taken()));
+    }
+    branches_.pop();
+  }
+
+  const SearchOptions options_;
+  const Object object_;
   Rules rules_;
+
+  // These form the present configuration, and the order of the operations that has led to it.
+  Position position_{0};
+  StateIndex state_;
+  OpenSteps open_;
+  UnknownSteps unknown_;
+  std::vector<StepIndex> order_;
+
+  Branches branches_;
+  VisitedConfigurations visited_;
+  FurthestReturn furthest_;
+
+  SearchStatus status_ = SearchStatus::running;
+  std::uint64_t arrivals_ = 0;
+  std::uint64_t explored_ = 0;
+  std::uint64_t kinds_considered_ = 0;
 };
 
 }  // namespace ballast::history

@@ -7,77 +7,55 @@
 #include "sim/history/linearizability/rule_search.h"
 
 namespace ballast::history {
-
 namespace {
 
-template <class Rules>
-std::vector<std::uint32_t> kept_by(const History& history,
-                                   const std::vector<std::uint32_t>& operations) {
-  const Rules rules(history, operations);
-  std::vector<std::uint32_t> kept = operations;
-  std::erase_if(kept, [&](std::uint32_t index) { return rules.drops(history.operations[index]); });
-  return kept;
-}
-
-}  // namespace
-
-std::vector<std::uint32_t> without_unobserved(const History& history, Model model,
-                                              const std::vector<std::uint32_t>& operations) {
+// Calls `use` with the rules of the model. The models that need no search have none.
+template <class Use>
+void with_rules_of(Model model, const History& history, const OperationList& operations, Use use) {
   switch (model) {
     case Model::reg:
     case Model::cas_register:
     case Model::kv:
     case Model::append_list:
-      return kept_by<RegisterRules>(history, operations);
+      return use(RegisterRules(history, operations));
     case Model::queue:
-      return kept_by<QueueRules>(history, operations);
+      return use(QueueRules(history, operations));
     case Model::lock:
-      return kept_by<LockRules>(history, operations);
     case Model::fenced_lock:
-      return kept_by<FencedLockRules>(history, operations);
+      return use(LockRules(history, operations, model == Model::fenced_lock));
     case Model::counter:
-      return kept_by<CounterRules>(history, operations);
+      return use(CounterRules(history, operations));
     case Model::consensus:
-      return kept_by<ConsensusRules>(history, operations);
+      return use(ConsensusRules(history, operations));
     case Model::multi_register:
-      return kept_by<MultiRules>(history, operations);
+      return use(MultiRules(history, operations));
     case Model::set:
     case Model::bank:
     case Model::long_fork:
     case Model::set_full:
-      break;
+      return;
   }
-  return operations;
+}
+
+}  // namespace
+
+OperationList without_unobserved(const History& history, Model model,
+                                 const OperationList& operations) {
+  OperationList kept = operations;
+  with_rules_of(model, history, operations, [&](const auto& rules) {
+    kept = observed_operations(history, std::move(kept), rules);
+  });
+  return kept;
 }
 
 std::unique_ptr<AnySearch> make_search(const History& history, Model model,
-                                       const std::vector<std::uint32_t>& operations, bool track) {
-  switch (model) {
-    case Model::reg:
-    case Model::cas_register:
-    case Model::kv:
-    case Model::append_list:
-      return std::make_unique<Search<RegisterRules>>(history, operations, track);
-    case Model::queue:
-      return std::make_unique<Search<QueueRules>>(history, operations, track);
-    case Model::lock:
-      return std::make_unique<Search<LockRules>>(history, operations, track);
-    case Model::fenced_lock:
-      return std::make_unique<Search<FencedLockRules>>(history, operations, track);
-    case Model::consensus:
-      return std::make_unique<Search<ConsensusRules>>(history, operations, track);
-    case Model::multi_register:
-      return std::make_unique<Search<MultiRules>>(history, operations, track);
-    case Model::counter:
-      return std::make_unique<Search<CounterRules>>(history, operations, track);
-    case Model::set:  // decided directly, always
-    case Model::bank:
-    case Model::long_fork:
-    case Model::set_full:
-      break;
-  }
-  SIM_ASSERT(false, "this model needs no search");
-  return nullptr;
+                                       const OperationList& operations, SearchOptions options) {
+  std::unique_ptr<AnySearch> search;
+  with_rules_of(model, history, operations, [&]<class Rules>(Rules rules) {
+    search = std::make_unique<Search<Rules>>(history, operations, std::move(rules), options);
+  });
+  SIM_ASSERT(search != nullptr, "only a model with a search is searched");
+  return search;
 }
 
 }  // namespace ballast::history

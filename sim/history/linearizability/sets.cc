@@ -10,15 +10,15 @@ namespace {
 
 // A read and all that it returned, sorted.
 struct SetRead {
-  std::uint32_t operation = 0;
+  OperationIndex operation;
   std::vector<Word> members;
 };
 
 class SetOrder {
  public:
-  SetOrder(const History& history, const std::vector<std::uint32_t>& operations)
+  SetOrder(const History& history, const OperationList& operations)
       : history_(history), first_(history.values.elements(history.initial_of(operations))) {
-    for (const std::uint32_t index : operations) {
+    for (const OperationIndex index : operations) {
       const RecordedOperation& op = at(index);
       if (op.action == Action::add) {
         adds_[op.argument].push_back(index);
@@ -35,7 +35,7 @@ class SetOrder {
     const std::vector<Word>* before = &first_;
     for (const Word member : first_) {
       if (const auto added = adds_.find(member); added != adds_.end()) {
-        for (const std::uint32_t index : added->second) put_afloat(index);
+        for (const OperationIndex index : added->second) put_afloat(index);
       }
     }
     for (std::size_t i = 0; i < reads_.size(); ++i) {
@@ -50,7 +50,7 @@ class SetOrder {
       if (std::adjacent_find(read.members.begin(), read.members.end()) != read.members.end()) {
         return refuse(read.operation, "it returned an element twice");
       }
-      std::vector<std::uint32_t> firsts;
+      OperationList firsts;
       for (const Word member : fresh) {
         const auto added = adds_.find(member);
         if (added == adds_.end()) {
@@ -64,7 +64,7 @@ class SetOrder {
     }
     for (const auto& [element, indices] : adds_) {
       if (!std::binary_search(before->begin(), before->end(), element)) {
-        for (const std::uint32_t index : indices) put_afloat(index);
+        for (const OperationIndex index : indices) put_afloat(index);
       }
     }
     emit_floating(never);
@@ -72,9 +72,9 @@ class SetOrder {
   }
 
  private:
-  const RecordedOperation& at(std::uint32_t index) const { return history_.operations[index]; }
+  const RecordedOperation& at(OperationIndex index) const { return history_.operations[index]; }
 
-  Finding refuse(std::uint32_t index, const std::string& why) const {
+  Finding refuse(OperationIndex index, const std::string& why) const {
     return {{}, say(at(index), history_.values) + ": " + why, index};
   }
   Finding disagree(const SetRead& a, const SetRead& b) const {
@@ -95,23 +95,23 @@ class SetOrder {
   }
 
   // Reads of equal sets keep the order of their calls: they were sorted stably.
-  void emit(std::uint32_t index) {
+  void emit(OperationIndex index) {
     emit_floating(at(index).called);
     finding_.witness.push_back(index);
   }
-  void emit_in_order(std::vector<std::uint32_t>& indices) {
-    sort_ascending(indices);
-    for (const std::uint32_t index : indices) {
+  void emit_in_order(OperationList& indices) {
+    sort_indexes(indices);
+    for (const OperationIndex index : indices) {
       emit(index);
       float_rest(at(index).argument);
     }
   }
   // Repeated adds of an element change nothing, so only real time constrains them.
   void float_rest(Word member) {
-    const std::vector<std::uint32_t>& all = adds_[member];
+    const OperationList& all = adds_[member];
     for (std::size_t i = 1; i < all.size(); ++i) put_afloat(all[i]);
   }
-  void put_afloat(std::uint32_t index) {
+  void put_afloat(OperationIndex index) {
     if (!at(index).known()) return;
     floating_.emplace_back(at(index).returned, index);
     std::push_heap(floating_.begin(), floating_.end(), std::greater<>());
@@ -126,16 +126,16 @@ class SetOrder {
 
   const History& history_;
   std::vector<Word> first_;  // what was there before all operations
-  std::map<Word, std::vector<std::uint32_t>> adds_;
+  std::map<Word, OperationList> adds_;
   std::vector<SetRead> reads_;
-  std::vector<std::pair<std::uint32_t, std::uint32_t>> floating_;  // by return, a heap
+  std::vector<std::pair<std::uint32_t, OperationIndex>> floating_;  // by return, a heap
   Finding finding_;
 };
 
 // Reports the first operation that returned before one of its predecessors was called.
 void check_real_time(const History& history, Finding& finding) {
-  std::uint32_t latest = never;
-  for (const std::uint32_t index : finding.witness) {
+  OperationIndex latest;
+  for (const OperationIndex index : finding.witness) {
     const RecordedOperation& op = history.operations[index];
     if (latest != never && op.returned < history.operations[latest].called) {
       const RecordedOperation& other = history.operations[latest];
@@ -155,7 +155,7 @@ void check_real_time(const History& history, Finding& finding) {
 
 }  // namespace
 
-Finding check_set(const History& history, const std::vector<std::uint32_t>& operations) {
+Finding check_set(const History& history, const OperationList& operations) {
   Finding finding = SetOrder(history, operations).check();
   if (finding.sentence.empty()) check_real_time(history, finding);
   return finding;

@@ -10,14 +10,14 @@ namespace ballast::history {
 
 // The result for one set.
 struct Finding {
-  std::vector<std::uint32_t> witness;  // if it is linearizable
-  std::string sentence;                // if it is not: why
-  std::uint32_t at = never;            // and the operation that shows it
+  OperationList witness;   // if it is linearizable
+  std::string sentence;    // if it is not: why
+  OperationIndex at = {};  // and the operation that shows it
 };
 
 // The reads must form a chain under inclusion, and each element is added between the last read that
 // lacks it and the first that has it. This leaves essentially one order to check. Adds may be
 // repeated or unknown.
-Finding check_set(const History& history, const std::vector<std::uint32_t>& operations);
+Finding check_set(const History& history, const OperationList& operations);
 
 }  // namespace ballast::history

@@ -1,26 +1,28 @@
-// Multisets of classes of unknown operations that took effect: interned, so that equal ones have
-// equal numbers.
+// Says how many unknown operations of each kind have taken effect. These multisets are interned, so
+// that a configuration holds one number for them.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
 #include <vector>
 
+#include "sim/history/linearizability/object.h"
 #include "sim/history/table.h"
 
 namespace ballast::history {
 
+using UsedSet = Index<struct UsedSetTag>;
+
 class UsedSets {
  public:
-  static constexpr std::uint32_t empty = 0;
+  static constexpr UsedSet empty{0};
 
   UsedSets() : spans_(1) {}
 
-  // Returns `set` plus one of `kind`, minus the kinds for which `over` returns true.
+  // Returns `set` plus one of `kind`, and perhaps without the kinds for which `over` returns true.
   template <class Over>
-  std::uint32_t with(std::uint32_t set, std::uint32_t kind, Over over) {
-    const std::uint32_t memo = steps_.find(set, kind);
-    if (memo != PairTable::none) return memo;
+  UsedSet with(UsedSet set, KindIndex kind, Over over) {
+    if (const UsedSet known(steps_.find(set, kind)); known.exists()) return known;
     const auto begin = static_cast<std::uint32_t>(items_.size());
     const Span old = spans_[set];
     std::uint64_t hash = old.hash;
@@ -40,21 +42,21 @@ class UsedSets {
     }
     if (!placed) items_.push_back({kind, 1});
     if (count(set, kind) == 0) hash += hash_of({kind, 1});
-    const std::uint32_t made = intern({begin, static_cast<std::uint32_t>(items_.size()), hash});
+    const UsedSet made = intern({begin, static_cast<std::uint32_t>(items_.size()), hash});
     // Do not cache a result with dropped kinds: they may count again after backtracking.
-    return dropped ? made : steps_.insert(set, kind, made);
+    return dropped ? made : UsedSet(steps_.insert(set, kind, made));
   }
 
-  std::uint32_t count(std::uint32_t set, std::uint32_t kind) const {
+  std::uint32_t count(UsedSet set, KindIndex kind) const {
     const Span span = spans_[set];
     const auto end = items_.begin() + span.end;
     const auto at = std::lower_bound(items_.begin() + span.begin, end, kind,
-                                     [](const Item& a, std::uint32_t b) { return a.kind < b; });
+                                     [](const Item& a, KindIndex b) { return a.kind < b; });
     return at != end && at->kind == kind ? at->count : 0;
   }
 
   // Whether all of `small` is in `large`.
-  bool within(std::uint32_t small, std::uint32_t large) const {
+  bool within(UsedSet small, UsedSet large) const {
     if (small == large || small == empty) return true;
     const Span a = spans_[small];
     const Span b = spans_[large];
@@ -69,8 +71,8 @@ class UsedSets {
   }
 
   std::uint64_t bytes() const {
-    return items_.capacity() * sizeof(Item) + spans_.capacity() * sizeof(Span) + steps_.bytes() +
-           buckets_.size() * sizeof(std::vector<std::uint32_t>) + spans_.size() * 8;
+    return items_.capacity() * sizeof(Item) + spans_.bytes() + steps_.bytes() +
+           buckets_.size() * sizeof(std::vector<UsedSet>) + spans_.size() * 8;
   }
 
  private:
@@ -81,20 +83,18 @@ class UsedSets {
     std::uint64_t hash = 0;
   };
   struct Item {
-    std::uint32_t kind = 0;
+    KindIndex kind;
     std::uint32_t count = 0;
     friend bool operator==(const Item&, const Item&) = default;
   };
 
   // Returns the number of the set at the end of items_, and removes the set if it is a duplicate.
-  std::uint32_t intern(Span made) {
-    const std::uint32_t same = find(made);
-    if (same != PairTable::none) {
+  UsedSet intern(Span made) {
+    if (const UsedSet same = find(made); same.exists()) {
       items_.resize(made.begin);
       return same;
     }
-    const auto fresh = static_cast<std::uint32_t>(spans_.size());
-    spans_.push_back(made);
+    const UsedSet fresh = spans_.add(made);
     buckets_[made.hash & (buckets_.size() - 1)].push_back(fresh);
     if (spans_.size() > buckets_.size() * 2) rehash();
     return fresh;
@@ -103,8 +103,8 @@ class UsedSets {
   static std::uint64_t hash_of(Item item) {
     return mix(std::uint64_t{item.kind} << 32 | item.count);
   }
-  std::uint32_t find(Span span) const {
-    for (const std::uint32_t set : buckets_[span.hash & (buckets_.size() - 1)]) {
+  UsedSet find(Span span) const {
+    for (const UsedSet set : buckets_[span.hash & (buckets_.size() - 1)]) {
       const Span other = spans_[set];
       if (other.hash != span.hash) continue;
       if (std::equal(items_.begin() + span.begin, items_.begin() + span.end,
@@ -112,20 +112,20 @@ class UsedSets {
         return set;
       }
     }
-    return PairTable::none;
+    return {};
   }
   void rehash() {
-    std::vector<std::vector<std::uint32_t>> wider(buckets_.size() * 4);
+    std::vector<std::vector<UsedSet>> wider(buckets_.size() * 4);
     buckets_.swap(wider);
-    for (std::uint32_t set = 1; set < spans_.size(); ++set) {
+    for (const UsedSet set : IndexRange{empty.next(), spans_.fresh()}) {
       buckets_[spans_[set].hash & (buckets_.size() - 1)].push_back(set);
     }
   }
 
   std::vector<Item> items_;
-  std::vector<Span> spans_;
-  PairTable steps_;  // (set, kind) to set
-  std::vector<std::vector<std::uint32_t>> buckets_ = std::vector<std::vector<std::uint32_t>>(16);
+  ByIndex<UsedSet, Span> spans_;  // Each set is a span of `items_`, in the order of the kinds.
+  PairTable steps_;               // This remembers the results of with().
+  std::vector<std::vector<UsedSet>> buckets_ = std::vector<std::vector<UsedSet>>(16);
 };
 
 }  // namespace ballast::history

@@ -10,16 +10,16 @@ namespace {
 
 enum : std::uint8_t { foreign, missing, there };
 
-std::string name(const History& history, std::uint32_t index) {
+std::string name(const History& history, OperationIndex index) {
   return say(history.operations[index], history.values) + " of " +
          say_time(history, history.operations[index].invoked);
 }
 
-std::string replay(const History& history, SequentialObject machine,
-                   const std::vector<std::uint32_t>& witness, std::vector<std::uint8_t>& marks) {
+std::string replay(const History& history, SequentialObject machine, const OperationList& witness,
+                   std::vector<std::uint8_t>& marks) {
   std::uint32_t latest_call = 0;
   for (std::size_t i = 0; i < witness.size(); ++i) {
-    const std::uint32_t index = witness[i];
+    const OperationIndex index = witness[i];
     look_ahead(history, witness, i);
     const RecordedOperation& operation = history.operations[index];
     if (marks[index] != missing) {
@@ -37,16 +37,14 @@ std::string replay(const History& history, SequentialObject machine,
 
 }  // namespace
 
-std::string refute_witness(const History& history, Model model,
-                           const std::vector<std::uint32_t>& operations,
-                           const std::vector<std::uint32_t>& witness,
-                           std::vector<std::uint8_t>& marks) {
+std::string refute_witness(const History& history, Model model, const OperationList& operations,
+                           const OperationList& witness, std::vector<std::uint8_t>& marks) {
   marks.resize(history.operations.size(), foreign);
-  for (const std::uint32_t index : operations) marks[index] = missing;
+  for (const OperationIndex index : operations) marks[index] = missing;
   std::string wrong =
       replay(history, SequentialObject(model, history.values, history.initial_of(operations)),
              witness, marks);
-  for (const std::uint32_t index : operations) {
+  for (const OperationIndex index : operations) {
     if (wrong.empty() && marks[index] == missing && history.operations[index].known()) {
       wrong = name(history, index) + " is left out";
     }

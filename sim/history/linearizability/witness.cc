@@ -20,23 +20,23 @@ class LogOrder {
   LogOrder(const History& history, const SequentialObject& machine)
       : history_(history), machine_(machine) {}
 
-  bool find(const std::vector<std::uint32_t>& operations, Looks by_log) {
+  bool find(const OperationList& operations, Looks by_log) {
     if (!collect(operations, by_log)) return false;
     order_.reserve(operations.size());
     for (std::size_t i = 0; i < placed_.size(); ++i) {
       if (i + ahead < placed_.size()) fetch(history_.operations[placed_[i + ahead].index]);
       if (!looks_.empty()) look(first_return_[i]);
-      if (!follow(placed_[i].index)) return false;
+      if (!follow(OperationIndex(placed_[i].index))) return false;
     }
     look(never);
     return open_.empty();
   }
-  std::vector<std::uint32_t> take() { return std::move(order_); }
+  OperationList take() { return std::move(order_); }
 
  private:
   static constexpr std::size_t ahead = 32;
 
-  bool collect(const std::vector<std::uint32_t>& operations, Looks by_log) {
+  bool collect(const OperationList& operations, Looks by_log) {
     placed_.reserve(operations.size());
     for (std::size_t i = 0; i < operations.size(); ++i) {
       look_ahead(history_, operations, i);
@@ -64,7 +64,7 @@ class LogOrder {
   }
 
   // Applies the next logged operation. Returns false if that contradicts the history.
-  bool follow(std::uint32_t operation) {
+  bool follow(OperationIndex operation) {
     const RecordedOperation& op = history_.operations[operation];
     // A predecessor was called after this operation returned.
     if (op.returned < latest_call_) return false;
@@ -80,7 +80,7 @@ class LogOrder {
   // first return in the rest of the log. Going by call order respects real time among the reads.
   void look(std::uint32_t before) {
     earliest_ = never;
-    const auto sees = [this](std::uint32_t operation) {
+    const auto sees = [this](OperationIndex operation) {
       const RecordedOperation& op = history_.operations[operation];
       if (op.called < earliest_ && machine_.apply(op)) {
         order_.push_back(operation);
@@ -101,18 +101,18 @@ class LogOrder {
   SequentialObject machine_;
   std::vector<SortEntry> placed_;  // the logged operations, by slot
   std::uint32_t latest_call_ = 0;
-  std::vector<std::uint32_t> looks_;         // unlogged reads, by call
+  OperationList looks_;                      // unlogged reads, by call
   std::vector<std::uint32_t> first_return_;  // the earliest return from each position on
   std::size_t next_ = 0;                     // index into looks_
-  std::vector<std::uint32_t> open_;          // reads that wait for their state, by call
+  OperationList open_;                       // reads that wait for their state, by call
   std::uint32_t earliest_ = never;           // the earliest return in open_
-  std::vector<std::uint32_t> order_;
+  OperationList order_;
 };
 
 }  // namespace
 
-std::optional<std::vector<std::uint32_t>> witness_by_log(
-    const History& history, Model model, const std::vector<std::uint32_t>& operations) {
+std::optional<OperationList> witness_by_log(const History& history, Model model,
+                                            const OperationList& operations) {
   for (const Looks by_log : {Looks::logged, Looks::none}) {
     LogOrder log(history, SequentialObject(model, history.values, history.initial_of(operations)));
     if (log.find(operations, by_log)) return log.take();

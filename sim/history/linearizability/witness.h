@@ -13,7 +13,7 @@ namespace ballast::history {
 // otherwise each takes the earliest legal position that real time allows. Returns nothing if a
 // known update is missing from the log or the order fails; a search must then decide. The cost
 // grows with the length and the concurrency of the history.
-std::optional<std::vector<std::uint32_t>> witness_by_log(
-    const History& history, Model model, const std::vector<std::uint32_t>& operations);
+std::optional<OperationList> witness_by_log(const History& history, Model model,
+                                            const OperationList& operations);
 
 }  // namespace ballast::history

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "sim/base/assert.h"
 #include "sim/base/sort.h"
 #include "sim/history/linearizability/direct.h"
 #include "sim/history/table.h"
@@ -7,9 +8,12 @@
 namespace ballast::history {
 namespace {
 
+using ClusterIndex = Index<struct ClusterTag>;
+constexpr ClusterIndex initial_cluster{0};
+
 // The write and the reads of one value. Ranks count from 1; the initial value is written at 0.
 struct Cluster {
-  std::uint32_t write = never;     // never: the initial value, or no write seen
+  OperationIndex write;            // The initial value has none.
   std::uint32_t written_from = 0;  // when it was called
   bool certain = true;             // whether it is known to have happened
   std::uint32_t reads = 0;
@@ -17,7 +21,7 @@ struct Cluster {
   std::uint64_t last_call = 0;
   std::uint64_t first_read_over = ~std::uint64_t{0};
 
-  bool counts() const { return reads > 0 || write != never; }
+  bool counts() const { return reads > 0 || write.exists(); }
   bool is_forward() const { return first_return < last_call; }
 };
 
@@ -27,7 +31,7 @@ std::uint64_t end_of(const RecordedOperation& op) {
 
 class Zones {
  public:
-  Zones(const History& history, const std::vector<std::uint32_t>& operations)
+  Zones(const History& history, const OperationList& operations)
       : history_(history), operations_(operations), initial_(history.initial_of(operations)) {}
 
   Direct judge() {
@@ -37,14 +41,14 @@ class Zones {
   }
 
  private:
-  const RecordedOperation& op(std::uint32_t index) const { return history_.operations[index]; }
+  const RecordedOperation& op(OperationIndex index) const { return history_.operations[index]; }
 
   // Builds the clusters. Returns false unless there are only reads and writes of distinct values.
   bool collect() {
-    cluster_of_.assign(operations_.size(), none);
+    cluster_of_.resize(operations_.size());
     clusters_.reserve(operations_.size() / 2 + 1);
     cluster_at(initial_);
-    clusters_[0].first_return = 0;
+    clusters_[initial_cluster].first_return = 0;
     values_.reserve(operations_.size() / 2);
     for (std::size_t i = 0; i < operations_.size(); ++i) {
       look_ahead(history_, operations_, i);
@@ -53,9 +57,9 @@ class Zones {
       if (!writes && each.action != Action::read) return false;
       if (!writes && !each.known()) continue;
       const Word value = writes ? each.argument : each.result;
-      const std::uint32_t number = cluster_at(value);
+      const ClusterIndex number = cluster_at(value);
       Cluster& cluster = clusters_[number];
-      if (writes && (value == initial_ || cluster.write != never)) return false;
+      if (writes && (value == initial_ || cluster.write.exists())) return false;
       const std::uint64_t end = end_of(each);
       if (writes) {
         cluster.write = operations_[i];
@@ -71,16 +75,16 @@ class Zones {
     }
     // An unknown write whose value was never read need not have happened.
     for (Cluster& cluster : clusters_) {
-      if (!cluster.certain && cluster.reads == 0) cluster.write = never;
+      if (!cluster.certain && cluster.reads == 0) cluster.write = {};
     }
     return true;
   }
 
   bool reads_follow_writes() const {
-    for (std::size_t i = 1; i < clusters_.size(); ++i) {
+    for (const ClusterIndex i : IndexRange{initial_cluster.next(), clusters_.fresh()}) {
       const Cluster& cluster = clusters_[i];
       if (cluster.reads == 0) continue;
-      if (cluster.write == never) return false;
+      if (!cluster.write.exists()) return false;
       if (cluster.first_read_over < std::uint64_t{cluster.written_from} + 1) return false;
     }
     return true;
@@ -89,7 +93,7 @@ class Zones {
   // Puts the clusters in order; false if their zones contradict each other.
   bool place() {
     std::vector<SortEntry> backward;
-    for (std::uint32_t i = 0; i < clusters_.size(); ++i) {
+    for (const ClusterIndex i : clusters_.indexes()) {
       const Cluster& cluster = clusters_[i];
       if (!cluster.counts()) continue;
       if (cluster.is_forward()) {
@@ -100,7 +104,7 @@ class Zones {
     }
     sort_ascending(places_);
     for (std::size_t i = 0; i + 1 < places_.size(); ++i) {
-      if (places_[i + 1].at < clusters_[places_[i].index].last_call) return false;
+      if (places_[i + 1].at < cluster_in(places_[i]).last_call) return false;
     }
     sort_ascending(backward);
     std::size_t begun = 0;  // forward zones that have begun
@@ -108,8 +112,8 @@ class Zones {
     for (SortEntry& each : backward) {
       while (begun < forward && places_[begun].at < each.at) ++begun;
       if (begun > 0) {
-        const std::uint64_t end = clusters_[places_[begun - 1].index].last_call;
-        if (each.at < end && clusters_[each.index].first_return < end) return false;
+        const std::uint64_t end = cluster_in(places_[begun - 1]).last_call;
+        if (each.at < end && cluster_in(each).first_return < end) return false;
         if (each.at < end) each.at = end;
       }
     }
@@ -122,42 +126,45 @@ class Zones {
   static bool earlier(const SortEntry& a, const SortEntry& b) { return a.at < b.at; }
 
   // Within a cluster the write comes first, then reads by call.
-  std::vector<std::uint32_t> order() const {
+  OperationList order() const {
     std::vector<std::uint32_t> next(clusters_.size(), 0);  // where the next read of each goes
-    std::vector<std::uint32_t> witness;
+    OperationList witness;
     witness.reserve(operations_.size());
     for (const SortEntry& place : places_) {
-      const Cluster& cluster = clusters_[place.index];
-      if (cluster.write != never) witness.push_back(cluster.write);
+      const Cluster& cluster = cluster_in(place);
+      if (cluster.write.exists()) witness.push_back(cluster.write);
       next[place.index] = static_cast<std::uint32_t>(witness.size());
       witness.resize(witness.size() + cluster.reads);
     }
     for (std::size_t i = 0; i < operations_.size(); ++i) {
-      if (cluster_of_[i] != none) witness[next[cluster_of_[i]]++] = operations_[i];
+      if (cluster_of_[i].exists()) witness[next[cluster_of_[i]]++] = operations_[i];
     }
+    SIM_ASSERT(std::ranges::all_of(witness, &OperationIndex::exists),
+               "each read has got its place");
     return witness;
   }
 
-  std::uint32_t cluster_at(Word value) {
-    const std::uint32_t cluster = values_.number(value);
-    if (cluster == clusters_.size()) clusters_.emplace_back();
+  ClusterIndex cluster_at(Word value) {
+    const ClusterIndex cluster(values_.number(value));
+    if (cluster == clusters_.fresh()) clusters_.add({});
     return cluster;
   }
-
-  static constexpr std::uint32_t none = 0xFFFFFFFF;
+  const Cluster& cluster_in(const SortEntry& entry) const {
+    return clusters_[ClusterIndex(entry.index)];
+  }
 
   const History& history_;
-  const std::vector<std::uint32_t>& operations_;
+  const OperationList& operations_;
   Word initial_;
   WordTable values_;
-  std::vector<Cluster> clusters_;          // cluster 0 is the initial value
-  std::vector<std::uint32_t> cluster_of_;  // of reads, by place in operations_
-  std::vector<SortEntry> places_;          // the clusters in their order
+  ByIndex<ClusterIndex, Cluster> clusters_;
+  std::vector<ClusterIndex> cluster_of_;  // of reads, by place in operations_
+  std::vector<SortEntry> places_;         // the clusters in their order
 };
 
 }  // namespace
 
-Direct linearize_by_zones(const History& history, const std::vector<std::uint32_t>& operations) {
+Direct linearize_by_zones(const History& history, const OperationList& operations) {
   return Zones(history, operations).judge();
 }
 

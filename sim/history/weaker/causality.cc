@@ -15,7 +15,7 @@ Causality::Causality(const History& history, const ReadsFrom& reads)
   session_.assign(n, 0);
   place_.assign(n, 0);
   writes_.resize(history.objects.size());
-  for (std::vector<std::uint32_t>& session : by_session(history)) {
+  for (OperationList& session : by_session(history)) {
     std::erase_if(session, [&](std::uint32_t i) {
       const RecordedOperation& op = history.operations[i];
       return reads.skipped[op.object] || (!op.known() && !was_seen[i]);
@@ -61,7 +61,7 @@ bool Causality::count() {
     ++waits[arc.to];
   }
   std::vector<std::uint32_t> ready;
-  for (const std::vector<std::uint32_t>& session : sessions_) {
+  for (const OperationList& session : sessions_) {
     for (std::size_t i = 1; i < session.size(); ++i) ++waits[session[i]];
     if (waits[session[0]] == 0) ready.push_back(session[0]);
   }
@@ -79,7 +79,7 @@ bool Causality::count() {
     ++done;
     std::uint32_t& own = clocks_[std::size_t{slot_[i]} * sessions_.size() + session_[i]];
     own = std::max(own, place_[i] + 1);
-    const std::vector<std::uint32_t>& session = sessions_[session_[i]];
+    const OperationList& session = sessions_[session_[i]];
     if (place_[i] + 1 < session.size()) pass_on(i, session[place_[i] + 1]);
     for (std::uint32_t at = begin[i]; at < begin[i + 1]; ++at) pass_on(i, targets[at]);
   }
@@ -148,7 +148,7 @@ bool Causality::add_replaced() {
 OrderGraph Causality::graph() const {
   OrderGraph graph(words_.nodes());
   for (const OrderGraph::Arc& arc : arcs_) graph.add(arc.from, arc.to, arc.kind, arc.note);
-  for (const std::vector<std::uint32_t>& session : sessions_) {
+  for (const OperationList& session : sessions_) {
     for (std::size_t i = 1; i < session.size(); ++i) {
       graph.add(session[i - 1], session[i], OrderReasons::session);
     }

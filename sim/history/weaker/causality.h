@@ -32,7 +32,7 @@ class Causality {
   // The graph of all known constraints, for reporting cycles.
   OrderGraph graph() const;
   const OrderReasons& words() const { return words_; }
-  const std::vector<std::vector<std::uint32_t>>& sessions() const { return sessions_; }
+  const std::vector<OperationList>& sessions() const { return sessions_; }
 
   // All constraints except program order.
   const std::vector<OrderGraph::Arc>& arcs() const { return arcs_; }
@@ -55,7 +55,7 @@ class Causality {
   const History& history_;
   const ReadsFrom& reads_;
   OrderReasons words_;
-  std::vector<std::vector<std::uint32_t>> sessions_;
+  std::vector<OperationList> sessions_;
   std::uint32_t count_ = 0;
   // By operation.
   std::vector<std::uint32_t> slot_;  // row of its clock, or never

@@ -68,7 +68,7 @@ std::optional<WantedConsistency> parse_consistency(std::string_view text);
 // Operations that contradict the model together.
 struct Violation {
   std::uint32_t object = 0;
-  std::vector<std::uint32_t> operations;  // by call
+  OperationList operations;  // by call
   std::string sentence;
 };
 
@@ -78,7 +78,7 @@ struct ConsistencyVerdict {
   std::uint64_t breach_count = 0;      // all that were found
   std::vector<std::string> unchecked;  // what could not be judged; empty unless unknown or violated
   std::vector<Note> notes;             // additional information
-  std::vector<std::uint32_t> witness;  // a verified sequential order, if one exists
+  OperationList witness;               // a verified sequential order, if one exists
   std::uint64_t configurations = 0;
 };
 constexpr std::size_t max_breaches = 5;

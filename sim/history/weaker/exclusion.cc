@@ -12,8 +12,8 @@ namespace ballast::history {
 namespace {
 
 struct Holding {
-  std::uint32_t acquire = 0;
-  std::uint32_t release = never;
+  OperationIndex acquire;
+  OperationIndex release;
 };
 
 // The holdings of one lock.
@@ -24,7 +24,7 @@ class LockHistory {
         object_(object),
         first_(holder_of(history.initial_of(object), history.values)) {}
 
-  void add(std::uint32_t i) {
+  void add(OperationIndex i) {
     const RecordedOperation& op = history_.operations[i];
     const std::uint32_t owner = owners_.number(op.owner);
     if (owner == current_.size()) current_.push_back(never);
@@ -41,7 +41,7 @@ class LockHistory {
         return;  // its holder was given it again
       }
       current_[owner] = static_cast<std::uint32_t>(holdings_.size());
-      holdings_.push_back({i, never});
+      holdings_.push_back({i, {}});
     } else if (op.action == Action::release && current_[owner] != never) {
       Holding& holding = holdings_[current_[owner]];
       if (op.outcome != Observed::refused && op.called > operation(holding.acquire).returned) {
@@ -71,8 +71,8 @@ class LockHistory {
   }
 
  private:
-  const RecordedOperation& operation(std::uint32_t i) const { return history_.operations[i]; }
-  std::string who(std::uint32_t i) const {
+  const RecordedOperation& operation(OperationIndex i) const { return history_.operations[i]; }
+  std::string who(OperationIndex i) const {
     return say_process(operation(i).process, history_.values);
   }
 
@@ -106,8 +106,8 @@ class LockHistory {
     for (const Holding& each : holdings_) {
       const std::uint32_t from = operation(each.acquire).returned;
       if (longest != nullptr && operation(longest->release).called > from) {
-        std::vector<std::uint32_t> operations{longest->acquire, longest->release, each.acquire};
-        sort_ascending(operations);
+        OperationList operations{longest->acquire, longest->release, each.acquire};
+        sort_indexes(operations);
         add_breach(verdict, {object_, operations,
                              of_key(history_, object_) + who(each.acquire) + " got the lock by " +
                                  say_time(history_, operation(each.acquire).ended) + ", when " +
@@ -126,16 +126,16 @@ class LockHistory {
 
   // A token must exceed every token that was issued before it was requested.
   void find_tokens(ConsistencyVerdict& verdict) const {
-    std::vector<std::uint32_t> called;
+    OperationList called;
     for (const Holding& each : holdings_) {
       if (has_token(each.acquire)) called.push_back(each.acquire);
     }
-    sort_ascending(called);
-    std::uint32_t greatest = never;
+    sort_indexes(called);
+    OperationIndex greatest;
     std::size_t next = 0;
-    for (const std::uint32_t i : called) {
+    for (const OperationIndex i : called) {
       for (; next < holdings_.size(); ++next) {
-        const std::uint32_t given = holdings_[next].acquire;
+        const OperationIndex given = holdings_[next].acquire;
         if (operation(given).returned > operation(i).called) break;
         if (!has_token(given)) continue;
         if (greatest == never || operation(given).result > operation(greatest).result) {
@@ -155,14 +155,14 @@ class LockHistory {
 
   // Two holdings never share a token, even if their acquires overlap.
   void find_equal_tokens(ConsistencyVerdict& verdict) const {
-    std::vector<std::uint32_t> given;
+    OperationList given;
     for (const Holding& each : holdings_) {
       if (has_token(each.acquire)) given.push_back(each.acquire);
     }
-    sort_by(given, [this](std::uint32_t each) { return operation(each).result; });
+    sort_by(given, [this](OperationIndex each) { return operation(each).result; });
     for (std::size_t i = 1; i < given.size(); ++i) {
-      const std::uint32_t a = std::min(given[i - 1], given[i]);
-      const std::uint32_t b = std::max(given[i - 1], given[i]);
+      const OperationIndex a = std::min(given[i - 1], given[i]);
+      const OperationIndex b = std::max(given[i - 1], given[i]);
       if (operation(a).result != operation(b).result) continue;
       if (operation(a).returned < operation(b).called) continue;  // found before
       add_breach(verdict, {object_,
@@ -172,17 +172,17 @@ class LockHistory {
     }
   }
 
-  bool has_token(std::uint32_t i) const {
+  bool has_token(OperationIndex i) const {
     const Word result = operation(i).result;
     return result != nil && !Values::is_text(result) && !Values::is_list(result);
   }
-  std::string token(std::uint32_t i) const { return history_.values.say(operation(i).result); }
+  std::string token(OperationIndex i) const { return history_.values.say(operation(i).result); }
 
   const History& history_;
   std::uint32_t object_;
   Holder first_;
-  bool first_is_over_ = false;           // the initial holding has ended
-  std::uint32_t first_release_ = never;  // the release that ended it
+  bool first_is_over_ = false;    // the initial holding has ended
+  OperationIndex first_release_;  // the release that ended it
   WordTable owners_;
   std::vector<std::uint32_t> current_;  // by owner: its holding
   std::vector<Holding> holdings_;
@@ -195,7 +195,7 @@ ConsistencyVerdict judge_exclusion(const History& history) {
   for (std::uint32_t object = 0; object < history.objects.size(); ++object) {
     locks.emplace_back(history, object);
   }
-  for (std::uint32_t i = 0; i < history.operations.size(); ++i) {
+  for (const OperationIndex i : history.indexes()) {
     locks[history.operations[i].object].add(i);
   }
   ConsistencyVerdict verdict;

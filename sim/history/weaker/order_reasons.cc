@@ -78,13 +78,13 @@ Violation OrderReasons::breach_of(const std::vector<OrderGraph::Arc>& cycle) con
     const OrderGraph::Arc& arc = arcs[i];
     breach.sentence += (i == 0 ? "" : i == 1 ? ", but " : ", and ") + sentence(arc);
     for (const std::uint32_t node : {arc.from, arc.to}) {
-      if (node < history_.operations.size()) breach.operations.push_back(node);
+      if (node < history_.operations.size()) breach.operations.emplace_back(node);
     }
     if (arc.kind != reads && arc.kind != own && arc.kind != follows && arc.kind != hidden) continue;
-    breach.operations.push_back(notes_[arc.note].a);
-    breach.operations.push_back(notes_[arc.note].b);
+    breach.operations.emplace_back(notes_[arc.note].a);
+    breach.operations.emplace_back(notes_[arc.note].b);
   }
-  sort_ascending(breach.operations);
+  sort_indexes(breach.operations);
   breach.operations.erase(std::unique(breach.operations.begin(), breach.operations.end()),
                           breach.operations.end());
   breach.object = history_.operations[breach.operations.back()].object;

@@ -79,7 +79,7 @@ ReadsFrom find_writers(const History& history, bool by_time) {
       ++result.breach_count;
       if (result.breaches.size() == max_breaches) continue;
       result.breaches.push_back({op.object,
-                                 {i},
+                                 {OperationIndex(i)},
                                  of_key(history, op.object) + with_process(history, i) + " saw " +
                                      history.values.say(seen_by(op)) +
                                      (by_time ? ", which nobody had begun to write when it returned"
@@ -96,9 +96,9 @@ ReadsFrom find_writers(const History& history, bool by_time) {
   return result;
 }
 
-std::vector<std::vector<std::uint32_t>> by_session(const History& history) {
+std::vector<OperationList> by_session(const History& history) {
   WordTable processes;
-  std::vector<std::vector<std::uint32_t>> sessions;
+  std::vector<OperationList> sessions;
   std::vector<std::uint32_t> current;  // by process
   for (std::uint32_t i = 0; i < history.operations.size(); ++i) {
     const std::uint32_t process = processes.number(history.operations[i].process);
@@ -107,7 +107,7 @@ std::vector<std::vector<std::uint32_t>> by_session(const History& history) {
       current[process] = static_cast<std::uint32_t>(sessions.size());
       sessions.emplace_back();
     }
-    sessions[current[process]].push_back(i);
+    sessions[current[process]].emplace_back(i);
     if (!history.operations[i].known()) current[process] = never;
   }
   return sessions;

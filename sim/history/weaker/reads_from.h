@@ -25,7 +25,7 @@ ReadsFrom find_writers(const History& history, bool by_time = true);
 
 // Splits the history into sessions: the operations of one process, by call. An unknown operation
 // ends its session, because it may still be running.
-std::vector<std::vector<std::uint32_t>> by_session(const History& history);
+std::vector<OperationList> by_session(const History& history);
 
 // "write 5 (1.2 s to 1.3 s)", and "process 3's write 5 (1.2 s to 1.3 s)"
 std::string in_brief(const History& history, std::uint32_t index);

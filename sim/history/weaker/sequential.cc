@@ -16,248 +16,243 @@ bool changes_nothing(const RecordedOperation& op) {
 
 }  // namespace
 
-std::uint32_t ObjectStates::number(SequentialObject machine) {
-  const auto fresh = static_cast<std::uint32_t>(machines_.size());
-  std::uint32_t at = by_fingerprint_.insert(machine.fingerprint(), 0, fresh);
-  if (at != fresh) {
-    while (machines_[at] != machine) {
-      if (next_same_[at] == illegal) {
-        next_same_[at] = fresh;
-        at = fresh;
-        break;
-      }
-      at = next_same_[at];
-    }
-    if (at != fresh) return at;
+StateIndex ObjectStates::number(SequentialObject machine) {
+  const StateIndex fresh = machines_.fresh();
+  StateIndex at(by_fingerprint_.insert(machine.fingerprint(), 0, fresh));
+  for (; at != fresh; at = next_with_same_fingerprint_[at]) {
+    if (machines_[at] == machine) return at;
+    if (!next_with_same_fingerprint_[at].exists()) next_with_same_fingerprint_[at] = fresh;
   }
-  machine_bytes_ += machine.bytes();
-  machines_.push_back(std::move(machine));
-  next_same_.push_back(illegal);
-  return fresh;
+  machine_bytes_ += machine.bytes() - sizeof machine;
+  next_with_same_fingerprint_.add({});
+  return machines_.add(std::move(machine));
 }
 
-std::uint32_t ObjectStates::after(std::uint32_t state, std::uint32_t operation) {
-  const std::uint32_t memo = steps_.find(state, operation);
-  if (memo != PairTable::none) return memo;
-  SequentialObject machine = machines_[state];
-  const bool legal = machine.apply(history_.operations[operation]);
-  return steps_.insert(state, operation, legal ? number(std::move(machine)) : illegal);
+StateIndex ObjectStates::after(StateIndex state, OperationIndex operation) {
+  constexpr std::uint32_t illegal = PairTable::none - 1;
+  std::uint32_t next = transitions_.find(state, operation);
+  if (next == PairTable::none) {
+    SequentialObject machine = machines_[state];
+    const bool is_legal = machine.apply(history_.operations[operation]);
+    next = transitions_.insert(state, operation, is_legal ? number(std::move(machine)) : illegal);
+  }
+  return next == illegal ? StateIndex{} : StateIndex(next);
 }
 
 std::uint64_t ObjectStates::bytes() const {
-  return machine_bytes_ + (machines_.capacity() - machines_.size()) * sizeof(SequentialObject) +
-         next_same_.capacity() * 4 + by_fingerprint_.bytes() + steps_.bytes();
+  return machine_bytes_ + machines_.bytes() + next_with_same_fingerprint_.bytes() +
+         by_fingerprint_.bytes() + transitions_.bytes();
 }
 
-SequentialSearch::SequentialSearch(const History& history, Model model, const ReadsFrom& reads,
-                                   const Causality& causality)
+// --- Interleaving --------------------------------------------------------------------------------
+
+Interleaving::Interleaving(const History& history, Model model, const ReadsFrom& reads,
+                           const Causality& causality)
     : history_(history),
       reads_(reads),
       states_(history),
-      sessions_(by_session(history)),
-      where_(std::vector<std::uint32_t>(sessions_.size() + history.objects.size(), 0)) {
-  const std::size_t n = history.operations.size();
-  for (std::vector<std::uint32_t>& session : sessions_) {
-    std::erase_if(session, [&](std::uint32_t i) {
-      const RecordedOperation& op = history.operations[i];
-      return !op.known() && op.action == Action::read;
+      operations_(history.operations.size()),
+      objects_(history.objects.size()),
+      missing_readers_of_initial_(history.objects.size()),
+      identity_({}) {
+  for (OperationList& session : by_session(history)) {
+    std::erase_if(session, [&](OperationIndex each) {
+      return !history.operations[each].known() && history.operations[each].action == Action::read;
     });
+    for (const OperationIndex each : session) operations_[each].session = sessions_.fresh();
+    sessions_.add({std::move(session)});
   }
-  session_of_.assign(n, 0);
-  for (std::uint32_t session = 0; session < sessions_.size(); ++session) {
-    for (const std::uint32_t i : sessions_[session]) session_of_[i] = session;
-  }
-  after_.resize(n);
-  waits_.assign(n, 0);
+  identity_ = TupleId(std::vector<std::uint32_t>(sessions_.size() + objects_.size()));
   for (const OrderGraph::Arc& arc : causality.arcs()) {
-    if (arc.from >= n || arc.to >= n) continue;
-    after_[arc.from].push_back(arc.to);
-    ++waits_[arc.to];
+    if (arc.from >= operations_.size() || arc.to >= operations_.size()) continue;
+    operations_[OperationIndex(arc.from)].successors.emplace_back(arc.to);
+    ++operations_[OperationIndex(arc.to)].missing_predecessors;
   }
-  unread_.assign(n + history.objects.size(), 0);
-  for (std::uint32_t i = 0; i < n; ++i) {
-    if (history.operations[i].known()) ++missing_;
-    if (reads.writer[i] == ReadsFrom::nobody) continue;
-    const bool first = reads.writer[i] == ReadsFrom::initial;
-    ++unread_[first ? n + history.operations[i].object : reads.writer[i]];
+  for (const OperationIndex each : history.indexes()) {
+    if (history.operations[each].known()) ++missing_;
+    if (std::uint32_t* readers = missing_readers_with(each)) ++*readers;
   }
-  position_.assign(sessions_.size(), 0);
-  for (std::uint32_t object = 0; object < history.objects.size(); ++object) {
-    state_.push_back(
-        states_.number(SequentialObject(model, history.values, history.initial_of(object))));
-    where_.set(sessions_.size() + object, state_.back());
-    writer_.push_back(static_cast<std::uint32_t>(n + object));
+  for (std::uint32_t object = 0; object < objects_.size(); ++object) {
+    const SequentialObject initial(model, history.values, history.initial_of(object));
+    set_state(object, {states_.number(initial), {}});
   }
 }
 
-std::uint32_t SequentialSearch::head(std::uint32_t session) const {
-  const std::vector<std::uint32_t>& all = sessions_[session];
-  return position_[session] < all.size() ? all[position_[session]] : never;
+std::uint32_t* Interleaving::missing_readers_with(OperationIndex reader) {
+  const std::uint32_t writer = reads_.writer[reader];
+  if (writer == ReadsFrom::nobody) return nullptr;
+  return writer == ReadsFrom::initial
+             ? &missing_readers_of_initial_[history_.operations[reader].object]
+             : &operations_[OperationIndex(writer)].missing_readers;
 }
 
-bool SequentialSearch::may_take(std::uint32_t operation, std::uint32_t& state) {
-  if (waits_[operation] > 0) return false;
+void Interleaving::set_state(std::uint32_t object, ObjectNow now) {
+  if (now.state != objects_[object].state) identity_.set(sessions_.size() + object, now.state);
+  objects_[object] = now;
+}
+
+OperationIndex Interleaving::head(SessionIndex session) const {
+  const auto& [operations, placed] = sessions_[session];
+  return placed < operations.size() ? operations[placed] : OperationIndex{};
+}
+
+StateIndex Interleaving::state_after(OperationIndex head) {
+  if (operations_[head].missing_predecessors > 0) return {};
+  return states_.after(objects_[history_.operations[head].object].state, head);
+}
+
+bool Interleaving::hides_unread_value(OperationIndex head) const {
+  const RecordedOperation& op = history_.operations[head];
+  if (!leaves(op)) return false;
+  const OperationIndex writer = objects_[op.object].writer;
+  const std::uint32_t readers = writer.exists() ? operations_[writer].missing_readers
+                                                : missing_readers_of_initial_[op.object];
+  const bool is_reader = reads_.writer[head] == (writer.exists() ? writer : ReadsFrom::initial);
+  return readers != (is_reader ? 1 : 0);
+}
+
+void Interleaving::append(OperationIndex operation, StateIndex state_after) {
   const RecordedOperation& op = history_.operations[operation];
-  state = states_.after(state_[op.object], operation);
-  if (state == ObjectStates::illegal) return false;
-  if (!leaves(op)) return true;
-  // A value must stay until all its readers are placed.
-  const std::uint32_t writer = writer_[op.object];
-  const std::uint32_t seen = reads_.writer[operation];
-  const std::size_t n = history_.operations.size();
-  const bool sees_it = seen == writer || (seen == ReadsFrom::initial && writer == n + op.object);
-  return unread_[writer] == (sees_it ? 1 : 0);
-}
-
-void SequentialSearch::take(std::uint32_t operation, std::uint32_t state) {
-  const RecordedOperation& op = history_.operations[operation];
-  const std::size_t n = history_.operations.size();
-  path_.push_back({operation, state_[op.object], writer_[op.object]});
-  const std::uint32_t session = session_of_[operation];
-  where_.set(session, ++position_[session]);
-  if (state != state_[op.object]) {
-    where_.set(sessions_.size() + op.object, state);
-    state_[op.object] = state;
-  }
-  if (reads_.writer[operation] != ReadsFrom::nobody) {
-    const bool first = reads_.writer[operation] == ReadsFrom::initial;
-    --unread_[first ? n + op.object : reads_.writer[operation]];
-  }
-  if (leaves(op)) writer_[op.object] = operation;
+  const SessionIndex session = operations_[operation].session;
+  SIM_ASSERT(head(session) == operation && state_after.exists(), "only a legal head comes next");
+  const ObjectNow before = objects_[op.object];
+  order_.push_back({operation, before});
+  identity_.set(session, ++sessions_[session].placed);
+  set_state(op.object, {state_after, leaves(op) ? operation : before.writer});
+  if (std::uint32_t* readers = missing_readers_with(operation)) --*readers;
   if (op.known()) --missing_;
-  for (const std::uint32_t later : after_[operation]) --waits_[later];
+  for (const OperationIndex later : operations_[operation].successors)
+    --operations_[later].missing_predecessors;
 }
 
-void SequentialSearch::undo() {
-  const Taken last = path_.back();
-  path_.pop_back();
-  const RecordedOperation& op = history_.operations[last.operation];
-  const std::size_t n = history_.operations.size();
-  const std::uint32_t session = session_of_[last.operation];
-  where_.set(session, --position_[session]);
-  if (last.state != state_[op.object]) {
-    where_.set(sessions_.size() + op.object, last.state);
-    state_[op.object] = last.state;
+void Interleaving::shorten_to(std::size_t size) {
+  for (; order_.size() > size; order_.pop_back()) {
+    const auto [operation, before] = order_.back();
+    const RecordedOperation& op = history_.operations[operation];
+    const SessionIndex session = operations_[operation].session;
+    identity_.set(session, --sessions_[session].placed);
+    set_state(op.object, before);
+    if (std::uint32_t* readers = missing_readers_with(operation)) ++*readers;
+    if (op.known()) ++missing_;
+    for (const OperationIndex later : operations_[operation].successors)
+      ++operations_[later].missing_predecessors;
   }
-  if (reads_.writer[last.operation] != ReadsFrom::nobody) {
-    const bool first = reads_.writer[last.operation] == ReadsFrom::initial;
-    ++unread_[first ? n + op.object : reads_.writer[last.operation]];
-  }
-  writer_[op.object] = last.writer;
-  if (op.known()) ++missing_;
-  for (const std::uint32_t later : after_[last.operation]) ++waits_[later];
 }
 
-// Places read-only operations as early as possible. Returns whether the order is complete.
-bool SequentialSearch::take_reads() {
-  for (std::uint32_t session = 0; session < sessions_.size(); ++session) {
-    for (std::uint32_t i = head(session); i != never; i = head(session)) {
-      std::uint32_t state = 0;
-      if (!changes_nothing(history_.operations[i]) || !may_take(i, state)) break;
-      take(i, state);
-    }
-  }
-  return missing_ == 0;
-}
-
-bool SequentialSearch::visit() {
-  const std::uint32_t number = where_.number();
-  if (number >= visited_.size()) visited_.resize(number * std::size_t{2} + 64, false);
-  const bool fresh = !visited_[number];
-  visited_[number] = true;
-  return fresh;
-}
-
-// Advances to the next branching point. Returns true if the search is finished.
-bool SequentialSearch::arrive() {
-  for (std::size_t before = path_.size();; before = path_.size()) {
-    if (take_reads()) {
-      answer_ = SearchStatus::yes;
-      return true;
-    }
-    if (path_.size() == before) break;  // one read may unblock others
-  }
-  ++nodes_;
-  if (path_.size() > deepest_ || nodes_ == 1) {
-    deepest_ = path_.size();
-    deepest_heads_.clear();
-    for (std::uint32_t session = 0; session < sessions_.size(); ++session) {
-      const std::uint32_t i = head(session);
-      if (i != never && history_.operations[i].known()) deepest_heads_.push_back(i);
-    }
-  }
-  if (!visit()) return false;
-  const std::size_t begin = candidates_.size();
-  for (std::uint32_t session = 0; session < sessions_.size(); ++session) {
-    const std::uint32_t i = head(session);
-    std::uint32_t state = 0;
-    if (i != never && !changes_nothing(history_.operations[i]) && may_take(i, state)) {
-      candidates_.push_back(i);
-    }
-  }
-  // Try known operations first, in call order.
-  sort_by(std::span(candidates_).subspan(begin), [this](std::uint32_t i) {
-    const RecordedOperation& op = history_.operations[i];
-    return (op.known() ? 0 : std::uint64_t{1} << 32) + op.called;
-  });
-  frames_.push_back({path_.size(), begin, begin});
-  return false;
-}
-
-std::uint64_t SequentialSearch::bytes() const {
-  return where_.bytes() + visited_.capacity() / 8 + states_.bytes() +
-         path_.capacity() * sizeof(Taken) + candidates_.capacity() * 4 +
-         frames_.capacity() * sizeof(Frame);
-}
-
-SearchStatus SequentialSearch::run(std::uint64_t nodes, std::uint64_t bytes_limit) {
-  if (answer_ != SearchStatus::running) return answer_;
-  const std::uint64_t limit = nodes_ + nodes;
-  if (!begun_) {
-    begun_ = true;
-    if (arrive()) return answer_;
-  }
-  while (nodes_ < limit) {
-    if (frames_.empty()) return answer_ = SearchStatus::no;
-    if ((nodes_ & 1023) == 0 && bytes_limit > 0 && bytes() * 2 > bytes_limit) {
-      return answer_ = SearchStatus::out_of_memory;
-    }
-    Frame& frame = frames_.back();
-    while (path_.size() > frame.path) undo();
-    if (frame.next == candidates_.size()) {
-      candidates_.resize(frame.candidates);
-      frames_.pop_back();
-      continue;
-    }
-    const std::uint32_t operation = candidates_[frame.next++];
-    std::uint32_t state = 0;
-    if (!may_take(operation, state)) continue;
-    take(operation, state);
-    if (arrive()) return answer_;
-  }
-  return SearchStatus::running;
-}
-
-std::vector<std::uint32_t> SequentialSearch::order() const {
-  std::vector<std::uint32_t> operations;
-  for (const Taken& taken : path_) operations.push_back(taken.operation);
+OperationList Interleaving::order() const {
+  OperationList operations;
+  for (const Placed& each : order_) operations.push_back(each.operation);
   return operations;
 }
 
-std::string refute_order(const History& history, Model model,
-                         const std::vector<std::uint32_t>& order) {
+std::uint64_t Interleaving::bytes() const {
+  return identity_.bytes() + states_.bytes() + order_.capacity() * sizeof(Placed);
+}
+
+// --- The search ----------------------------------------------------------------------------------
+
+StateIndex SequentialSearch::state_if_allowed(OperationIndex head) {
+  if (pruning_.has(Rule::stay_until_read) && order_.hides_unread_value(head)) return {};
+  return order_.state_after(head);
+}
+
+// One read may let a read of another session go, so this repeats until nothing moves.
+void SequentialSearch::append_legal_reads() {
+  for (std::size_t before = never; before != order_.size() && !order_.is_complete();) {
+    before = order_.size();
+    for (const auto session : order_.sessions()) {
+      for (OperationIndex head = order_.head(session); head.exists(); head = order_.head(session)) {
+        if (!changes_nothing(history_.operations[head])) break;
+        const StateIndex state = order_.state_after(head);
+        if (!state.exists()) break;
+        order_.append(head, state);
+      }
+    }
+  }
+}
+
+void SequentialSearch::note_depth() {
+  if (order_.size() <= deepest_ && nodes_ > 1) return;
+  deepest_ = order_.size();
+  deepest_heads_.clear();
+  for (const auto session : order_.sessions()) {
+    const OperationIndex head = order_.head(session);
+    if (head.exists() && history_.operations[head].known()) deepest_heads_.push_back(head);
+  }
+}
+
+bool SequentialSearch::is_first_visit() {
+  const std::uint32_t number = order_.number();
+  if (number >= visited_.size()) visited_.resize(number * std::size_t{2} + 64, false);
+  if (visited_[number]) return false;
+  visited_[number] = true;
+  return true;
+}
+
+void SequentialSearch::arrive() {
+  const bool reads_are_placed = pruning_.has(Rule::eager_reads);
+  if (reads_are_placed) append_legal_reads();
+  if (order_.is_complete()) {
+    status_ = SearchStatus::yes;
+    return;
+  }
+  ++nodes_;
+  note_depth();
+  if (pruning_.has(Rule::visited_configurations) && !is_first_visit()) return;
+  const std::size_t first = candidates_.size();
+  for (const auto session : order_.sessions()) {
+    const OperationIndex head = order_.head(session);
+    if (!head.exists() || (reads_are_placed && changes_nothing(history_.operations[head])))
+      continue;
+    if (state_if_allowed(head).exists()) candidates_.push_back(head);
+  }
+  // Known operations are tried first, in the order of their calls.
+  sort_by(std::span(candidates_).subspan(first), [this](OperationIndex each) {
+    const RecordedOperation& op = history_.operations[each];
+    return (op.known() ? 0 : std::uint64_t{1} << 32) + op.called;
+  });
+  branches_.push_back({order_.size(), first, first});
+}
+
+std::uint64_t SequentialSearch::bytes() const {
+  return order_.bytes() + visited_.capacity() / 8 +
+         candidates_.capacity() * sizeof(OperationIndex) + branches_.capacity() * sizeof(Branch);
+}
+
+SearchStatus SequentialSearch::run(std::uint64_t nodes, std::uint64_t max_bytes) {
+  const std::uint64_t limit = nodes_ + nodes;
+  if (status_ == SearchStatus::running && nodes_ == 0) arrive();
+  while (status_ == SearchStatus::running && nodes_ < limit) {
+    if (branches_.empty()) return status_ = SearchStatus::no;
+    if (nodes_ % 1024 == 0 && max_bytes > 0 && bytes() * 2 > max_bytes)
+      return status_ = SearchStatus::out_of_memory;
+    Branch& branch = branches_.back();
+    if (branch.next_candidate == candidates_.size()) {
+      candidates_.resize(branch.first_candidate);
+      branches_.pop_back();
+      continue;
+    }
+    order_.shorten_to(branch.placed);
+    const OperationIndex head = candidates_[branch.next_candidate++];
+    order_.append(head, order_.state_after(head));
+    arrive();
+  }
+  return status_;
+}
+
+std::string refute_order(const History& history, Model model, const OperationList& order) {
   std::vector<SequentialObject> objects;
   for (std::uint32_t object = 0; object < history.objects.size(); ++object) {
     objects.emplace_back(model, history.values, history.initial_of(object));
   }
   std::vector<bool> there(history.operations.size(), false);
-  const std::vector<std::vector<std::uint32_t>> sessions = by_session(history);
+  const std::vector<OperationList> sessions = by_session(history);
   std::vector<std::uint32_t> session_of(history.operations.size(), 0);
   for (std::uint32_t session = 0; session < sessions.size(); ++session) {
-    for (const std::uint32_t i : sessions[session]) session_of[i] = session;
+    for (const OperationIndex i : sessions[session]) session_of[i] = session;
   }
   std::vector<std::uint32_t> last(sessions.size(), 0);
-  for (const std::uint32_t i : order) {
+  for (const OperationIndex i : order) {
     const RecordedOperation& op = history.operations[i];
     if (there[i]) return in_brief(history, i) + " appears twice";
     there[i] = true;
@@ -277,27 +272,26 @@ namespace {
 
 // Linearizability implies sequential consistency and is cheaper to check, so try it first. Merges
 // the orders of the objects by their linearization points.
-std::vector<std::uint32_t> linear_order(const History& history, Model model,
-                                        const SearchLimits& limits) {
+OperationList linear_order(const History& history, Model model, const SearchLimits& limits) {
   constexpr std::uint64_t max_nodes = 1'000'000;
   LinearizabilityCheck check(history, model, {limits.bytes, max_nodes});
   while (check.advance(std::uint64_t{1} << 14) && limits.has_time()) {
   }
-  std::vector<std::uint32_t> order;
+  OperationList order;
   if (check.answer() != Linearizability::yes) return order;
   std::vector<std::uint32_t> instant(history.operations.size(), 0);
   for (const ObjectVerdict& verdict : check.objects()) {
     std::uint32_t latest = 0;
-    for (const std::uint32_t i : verdict.witness) {
+    for (const OperationIndex i : verdict.witness) {
       latest = std::max(latest, history.operations[i].called);
       instant[i] = latest;
       order.push_back(i);
     }
   }
-  sort_by(order, [&](std::uint32_t each) { return instant[each]; });
+  sort_by(order, [&](OperationIndex each) { return instant[each]; });
   // An operation may end exactly when the next one of its process begins. Linearizability may then
   // swap the two, so verify the order.
-  return refute_order(history, model, order).empty() ? order : std::vector<std::uint32_t>{};
+  return refute_order(history, model, order).empty() ? order : OperationList{};
 }
 
 // Derives ordering constraints up to a fixed point. Reports a cycle and returns false if they
@@ -343,7 +337,7 @@ class RelaxedHistory {
  public:
   RelaxedHistory(const History& history, Model model, const SearchLimits& limits)
       : model_(model), limits_(limits), part_(history), next_process_(0) {
-    for (std::uint32_t i = 0; i < history.operations.size(); ++i) {
+    for (const OperationIndex i : history.indexes()) {
       original_.push_back(i);
       next_process_ = std::max(next_process_, history.operations[i].process + 1);
     }
@@ -353,10 +347,10 @@ class RelaxedHistory {
 
   // Relaxes each group of `size` operations that the failure does not need.
   void relax_pieces(std::size_t size) {
-    std::vector<std::uint32_t> needed = known();
+    OperationList needed = known();
     for (std::size_t from = 0; from < needed.size() && !exhausted(); from += size) {
       const std::vector<RecordedOperation> operations = part_.operations;
-      const std::vector<std::uint32_t> original = original_;
+      const OperationList original = original_;
       const auto end =
           needed.begin() + static_cast<std::ptrdiff_t>(std::min(from + size, needed.size()));
       relax({needed.begin() + static_cast<std::ptrdiff_t>(from), end});
@@ -366,8 +360,8 @@ class RelaxedHistory {
     }
   }
   // The known operations, in indices of the whole history.
-  std::vector<std::uint32_t> known() const {
-    std::vector<std::uint32_t> all;
+  OperationList known() const {
+    OperationList all;
     for (std::size_t i = 0; i < original_.size(); ++i) {
       if (part_.operations[i].known()) all.push_back(original_[i]);
     }
@@ -378,11 +372,11 @@ class RelaxedHistory {
   static constexpr std::uint64_t max_work = 4'000'000;  // operations looked at, and configurations
   static constexpr std::uint64_t max_nodes = 20'000;
 
-  void relax(const std::vector<std::uint32_t>& all) {
+  void relax(const OperationList& all) {
     std::size_t kept = 0;
     for (std::size_t i = 0; i < original_.size(); ++i) {
       RecordedOperation op = part_.operations[i];
-      const std::uint32_t index = original_[i];
+      const OperationIndex index = original_[i];
       if (std::binary_search(all.begin(), all.end(), index)) {
         if (changes_nothing(op)) continue;
         op.outcome = Observed::unknown;
@@ -411,7 +405,7 @@ class RelaxedHistory {
   Model model_;
   const SearchLimits& limits_;
   History part_;
-  std::vector<std::uint32_t> original_;
+  OperationList original_;
   std::int64_t next_process_;
   std::uint64_t spent_ = 0;
 };
@@ -431,11 +425,11 @@ void search_order(const History& history, Model model, const ReadsFrom& reads,
   if (answer == SearchStatus::yes) {
     verdict.witness = search.order();
   } else if (answer == SearchStatus::no) {
-    const std::vector<std::uint32_t> core = sequential_core(history, model, limits);
+    const OperationList core = sequential_core(history, model, limits);
     std::string sentence =
         "no legal order respects the order of each process: the longest attempt places " +
         std::to_string(search.deepest()) + " of " + std::to_string(history.operations.size());
-    const std::vector<std::uint32_t> heads = search.stuck_heads();
+    const OperationList heads = search.stuck_heads();
     for (std::size_t i = 0; i < heads.size() && i < 4; ++i) {
       sentence += (i == 0 ? ", and none of " : ", ") + with_process(history, heads[i]);
     }
@@ -452,8 +446,7 @@ void search_order(const History& history, Model model, const ReadsFrom& reads,
 
 }  // namespace
 
-std::vector<std::uint32_t> sequential_core(const History& history, Model model,
-                                           const SearchLimits& limits) {
+OperationList sequential_core(const History& history, Model model, const SearchLimits& limits) {
   RelaxedHistory weaker(history, model, limits);
   for (std::size_t size = std::max<std::size_t>(history.operations.size() / 2, 1);; size /= 2) {
     weaker.relax_pieces(std::max<std::size_t>(size, 1));

@@ -55,7 +55,7 @@ class SessionGraph {
         reads_(find_writers(history)),
         order_(history),
         graph_(order_.nodes()) {
-    for (const std::vector<std::uint32_t>& session : by_session(history)) follow(session);
+    for (const OperationList& session : by_session(history)) follow(session);
     std::vector<std::vector<std::uint32_t>> writes(history.objects.size());
     for (std::uint32_t i = 0; i < history.operations.size(); ++i) {
       const RecordedOperation& op = history.operations[i];
@@ -89,7 +89,7 @@ class SessionGraph {
     std::vector<std::size_t> own_ordered;  // by write: how many were put before it when it was read
   };
 
-  void follow(const std::vector<std::uint32_t>& session) {
+  void follow(const OperationList& session) {
     pasts_ = PairTable();
     past_.clear();
     std::uint32_t last_write = never;

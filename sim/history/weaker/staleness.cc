@@ -29,24 +29,23 @@ class VersionCheck {
   std::uint64_t nodes() const { return nodes_; }
 
   // Returns the operation whose return ends the shortest failing prefix.
-  std::uint32_t stuck(std::uint32_t object, std::uint64_t versions) {
-    std::vector<std::uint32_t> returns;
-    for (const std::uint32_t i : objects_[object]) {
+  OperationIndex stuck(std::uint32_t object, std::uint64_t versions) {
+    OperationList returns;
+    for (const OperationIndex i : objects_[object]) {
       if (history_.operations[i].known()) returns.push_back(i);
     }
-    sort_by(returns, [this](std::uint32_t each) { return history_.operations[each].returned; });
-    const auto at = std::partition_point(returns.begin(), returns.end(), [&](std::uint32_t last) {
+    sort_by(returns, [this](OperationIndex each) { return history_.operations[each].returned; });
+    const auto at = std::partition_point(returns.begin(), returns.end(), [&](OperationIndex last) {
       return holds_until(object, versions, history_.operations[last].returned) != Holds::no;
     });
     return at == returns.end() ? returns.back() : *at;
   }
 
  private:
-  Holds search(const History& history, const std::vector<std::uint32_t>& operations,
-               std::uint64_t versions) {
+  Holds search(const History& history, const OperationList& operations, std::uint64_t versions) {
     Search<StaleRules> search(history, operations,
                               StaleRules(history, operations, static_cast<std::size_t>(versions)),
-                              false);
+                              {});
     const std::uint64_t most = limits_.bytes == 0 ? ~std::uint64_t{0} : limits_.bytes;
     SearchStatus answer = SearchStatus::running;
     while (answer == SearchStatus::running && limits_.has_time()) {
@@ -68,8 +67,8 @@ class VersionCheck {
     part.objects = {""};
     part.initial = history_.initial;
     part.events = history_.events;
-    std::vector<std::uint32_t> all;
-    for (const std::uint32_t i : objects_[object]) {
+    OperationList all;
+    for (const OperationIndex i : objects_[object]) {
       RecordedOperation op = history_.operations[i];
       if (op.called > rank) break;
       if (op.known() && op.returned > rank) {
@@ -77,7 +76,7 @@ class VersionCheck {
         op.outcome = Observed::unknown;
         op.returned = never;
       }
-      all.push_back(static_cast<std::uint32_t>(part.operations.size()));
+      all.emplace_back(part.operations.size());
       part.operations.push_back(op);
     }
     return search(part, all, versions);
@@ -85,18 +84,18 @@ class VersionCheck {
 
   const History& history_;
   const SearchLimits& limits_;
-  std::vector<std::vector<std::uint32_t>> objects_;
+  std::vector<OperationList> objects_;
   std::uint64_t nodes_ = 0;
 };
 
 // The writes that had returned before the read began and began after the one that it saw returned.
-std::vector<std::uint32_t> replaced_since(const History& history, const ReadsFrom& reads,
-                                          std::uint32_t read, Time before) {
-  std::vector<std::uint32_t> found;
+OperationList replaced_since(const History& history, const ReadsFrom& reads, OperationIndex read,
+                             Time before) {
+  OperationList found;
   const std::uint32_t writer = reads.writer[read];
   if (writer == ReadsFrom::nobody) return found;
   const RecordedOperation& op = history.operations[read];
-  for (std::uint32_t i = 0; i < history.operations.size(); ++i) {
+  for (const OperationIndex i : history.indexes()) {
     const RecordedOperation& other = history.operations[i];
     if (other.object != op.object || !other.known() || !leaves(other) || i == read) continue;
     if (other.returned > op.called || !(other.ended < before)) continue;
@@ -110,10 +109,10 @@ std::vector<std::uint32_t> replaced_since(const History& history, const ReadsFro
 }
 
 Violation versions_breach(const History& history, const ReadsFrom& reads, std::uint32_t object,
-                          std::uint32_t stuck, std::uint64_t versions) {
+                          OperationIndex stuck, std::uint64_t versions) {
   Violation breach;
   breach.object = object;
-  std::vector<std::uint32_t> since = replaced_since(history, reads, stuck, Time::max());
+  OperationList since = replaced_since(history, reads, stuck, Time::max());
   if (looks(history.operations[stuck]) && since.size() >= versions) {
     breach.sentence = of_key(history, object) + with_process(history, stuck) +
                       " saw a value that " + with_commas(since.size()) +
@@ -121,7 +120,7 @@ Violation versions_breach(const History& history, const ReadsFrom& reads, std::u
     since.erase(since.begin(), since.end() - static_cast<std::ptrdiff_t>(versions));
     breach.operations = std::move(since);
     if (reads.writer[stuck] < history.operations.size()) {
-      breach.operations.push_back(reads.writer[stuck]);
+      breach.operations.emplace_back(reads.writer[stuck]);
     }
   } else {
     breach.sentence = of_key(history, object) + "no order of the operations up to the return of " +
@@ -129,17 +128,16 @@ Violation versions_breach(const History& history, const ReadsFrom& reads, std::u
                       with_commas(versions) + " values";
   }
   breach.operations.push_back(stuck);
-  sort_ascending(breach.operations);
+  sort_indexes(breach.operations);
   return breach;
 }
 
 // --- By time ----------------------------------------------------------------------------------
 
 // Moves the call of each read back by `age`. `original` maps the new indices to the old ones.
-History with_earlier_reads(const History& history, Duration age,
-                           std::vector<std::uint32_t>& original) {
+History with_earlier_reads(const History& history, Duration age, OperationList& original) {
   History shifted = history;
-  for (std::uint32_t i = 0; i < shifted.operations.size(); ++i) {
+  for (const OperationIndex i : shifted.indexes()) {
     RecordedOperation& op = shifted.operations[i];
     op.line = i;
     if (op.action == Action::read) op.invoked = op.invoked - age;
@@ -147,14 +145,14 @@ History with_earlier_reads(const History& history, Duration age,
   put_in_order(shifted);
   original.clear();
   for (RecordedOperation& op : shifted.operations) {
-    original.push_back(op.line);
+    original.emplace_back(op.line);
     op.line = history.operations[op.line].line;
   }
   return shifted;
 }
 
 Holds holds_by_age(const History& history, Model model, Duration age, const SearchLimits& limits) {
-  std::vector<std::uint32_t> original;
+  OperationList original;
   const History shifted = with_earlier_reads(history, age, original);
   LinearizabilityCheck check(shifted, model, {limits.bytes, limits.nodes});
   while (check.advance(std::uint64_t{1} << 14)) {
@@ -164,20 +162,20 @@ Holds holds_by_age(const History& history, Model model, Duration age, const Sear
 }
 
 Violation age_breach(const History& history, const History& shifted, Model model,
-                     const ObjectVerdict& found, const std::vector<std::uint32_t>& original,
+                     const ObjectVerdict& found, const OperationList& original,
                      const ReadsFrom& reads, Duration age) {
   const Explanation why = explain(shifted, model, found);
   Violation breach;
   breach.object = found.object;
-  for (const std::uint32_t i : why.core) breach.operations.push_back(original[i]);
-  sort_ascending(breach.operations);
+  for (const OperationIndex i : why.core) breach.operations.push_back(original[i]);
+  sort_indexes(breach.operations);
   breach.sentence = of_key(history, found.object) +
                     "these operations cannot be explained by reads of values that were current " +
                     "within " + to_text(age) + " before each began";
-  for (const std::uint32_t i : breach.operations) {
+  for (const OperationIndex i : breach.operations) {
     const RecordedOperation& op = history.operations[i];
     if (op.action != Action::read) continue;
-    const std::vector<std::uint32_t> since = replaced_since(history, reads, i, op.invoked - age);
+    const OperationList since = replaced_since(history, reads, i, op.invoked - age);
     if (since.empty()) continue;
     breach.sentence = of_key(history, found.object) + with_process(history, i) +
                       " saw a value that " + in_brief(history, since.back()) +
@@ -185,7 +183,7 @@ Violation age_breach(const History& history, const History& shifted, Model model
     breach.operations.push_back(since.back());
     break;
   }
-  sort_ascending(breach.operations);
+  sort_indexes(breach.operations);
   breach.operations.erase(std::unique(breach.operations.begin(), breach.operations.end()),
                           breach.operations.end());
   return breach;
@@ -193,7 +191,7 @@ Violation age_breach(const History& history, const History& shifted, Model model
 
 void judge_by_age(const History& history, Model model, const WantedConsistency& wanted,
                   const SearchLimits& limits, ConsistencyVerdict& verdict) {
-  std::vector<std::uint32_t> original;
+  OperationList original;
   const History shifted = with_earlier_reads(history, wanted.age, original);
   LinearizabilityCheck check(shifted, model, {limits.bytes, limits.nodes});
   while (check.advance(std::uint64_t{1} << 14) && limits.has_time()) {
@@ -254,7 +252,7 @@ void judge_by_versions(const History& history, const WantedConsistency& wanted,
       ++verdict.breach_count;
       continue;
     }
-    const std::uint32_t stuck = check.stuck(object, wanted.versions);
+    const OperationIndex stuck = check.stuck(object, wanted.versions);
     add_breach(verdict, versions_breach(history, reads, object, stuck, wanted.versions));
     while (knows_enough && enough < max_versions && check.holds(object, enough) != Holds::yes) {
       ++enough;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "sim/base/sort.h"
 #include "sim/base/text.h"
@@ -18,9 +19,9 @@ bool is_number(Word w) { return w != nil && !Values::is_text(w) && !Values::is_l
 // Transfers move money between accounts, so that every read shows the same total.
 class Bank {
  public:
-  Bank(const History& history, const std::vector<std::uint32_t>& operations)
+  Bank(const History& history, const OperationList& operations)
       : history_(history), object_(history.operations[operations.front()].object) {
-    for (const std::uint32_t i : operations) {
+    for (const OperationIndex i : operations) {
       const RecordedOperation& op = history.operations[i];
       if (op.action == Action::read && op.outcome == Observed::ok) reads_.push_back(i);
     }
@@ -39,12 +40,12 @@ class Bank {
     if (reads_.empty())
       verdict.unchecked.push_back(of_key(history_, object_) + "no read succeeded");
     if (total_ == nil) find_total();
-    for (const std::uint32_t i : reads_) {
+    for (const OperationIndex i : reads_) {
       const std::string wrong = error_in(i);
       if (wrong.empty()) continue;
-      std::vector<std::uint32_t> both{i};
+      OperationList both{i};
       if (shows_total_ != never && shows_total_ != i) both.push_back(shows_total_);
-      sort_ascending(both);
+      sort_indexes(both);
       add_breach(verdict,
                  {object_, both, of_key(history_, object_) + with_process(history_, i) + wrong});
     }
@@ -66,7 +67,7 @@ class Bank {
     }
     return accounts;
   }
-  Word sum_of(std::uint32_t read) const {
+  Word sum_of(OperationIndex read) const {
     Word sum = 0;
     for (const Account& each : accounts_in(history_.operations[read].result)) {
       if (is_number(each.balance)) sum += each.balance;
@@ -77,9 +78,9 @@ class Bank {
   // Without --initial, assume the total that most reads show.
   void find_total() {
     std::map<Word, std::uint32_t> votes;
-    for (const std::uint32_t i : reads_) ++votes[sum_of(i)];
+    for (const OperationIndex i : reads_) ++votes[sum_of(i)];
     std::uint32_t most = 0;
-    for (const std::uint32_t i : reads_) {
+    for (const OperationIndex i : reads_) {
       if (votes[sum_of(i)] <= most) continue;
       most = votes[sum_of(i)];
       total_ = sum_of(i);
@@ -87,9 +88,11 @@ class Bank {
     }
   }
 
-  std::string error_in(std::uint32_t read) const {
+  std::string error_in(OperationIndex read) const {
+    std::set<Word> shown;
     for (const Account& each : accounts_in(history_.operations[read].result)) {
       const std::string account = "account " + history_.values.plain(each.name);
+      if (!shown.insert(each.name).second) return " shows " + account + " twice";
       if (!known_.empty() && known_.count(each.name) == 0)
         return " shows " + account + ", which does not exist";
       if (!is_number(each.balance)) return " shows no balance of " + account;
@@ -112,10 +115,10 @@ class Bank {
 
   const History& history_;
   std::uint32_t object_;
-  std::vector<std::uint32_t> reads_;
+  OperationList reads_;
   Word total_ = nil;
-  std::uint32_t shows_total_ = never;  // the read that gave the total, if any
-  std::set<Word> known_;               // accounts, if --initial names them
+  OperationIndex shows_total_;  // the read that gave the total, if any
+  std::set<Word> known_;        // accounts, if --initial names them
 };
 
 // --- Long fork ---------------------------------------------------------------------------------
@@ -124,7 +127,7 @@ class Bank {
 // that an earlier one has. Parallel snapshot isolation lets two writes be seen in either order.
 class LongFork {
  public:
-  LongFork(const History& history, const std::vector<std::uint32_t>& operations)
+  LongFork(const History& history, const OperationList& operations)
       : history_(history), operations_(operations) {
     for (const Word pair : history.values.elements(history.initial_of(operations))) {
       const std::vector<Word> both = history.values.elements(pair);
@@ -138,7 +141,7 @@ class LongFork {
       verdict.unchecked.push_back(of_key(history_, object) + why);
     };
     std::set<Word> written;
-    for (const std::uint32_t i : operations_) {
+    for (const OperationIndex i : operations_) {
       for (const Access& each : accesses(i)) {
         if (!each.is_write || written.insert(each.key).second) continue;
         return doubt("register " + history_.values.plain(each.key) +
@@ -146,8 +149,8 @@ class LongFork {
       }
     }
     // Keep only one of several identical reads.
-    std::map<std::vector<Word>, std::map<std::vector<Word>, std::uint32_t>> groups;
-    for (const std::uint32_t i : operations_) {
+    std::map<std::vector<Word>, std::map<std::vector<Word>, OperationIndex>> groups;
+    for (const OperationIndex i : operations_) {
       const RecordedOperation& op = history_.operations[i];
       const std::vector<Access> all = accesses(i);
       const bool reads =
@@ -173,9 +176,9 @@ class LongFork {
   }
 
  private:
-  using Seen = std::pair<const std::vector<Word>, std::uint32_t>;
+  using Seen = std::pair<const std::vector<Word>, OperationIndex>;
 
-  std::vector<Access> accesses(std::uint32_t i) const {
+  std::vector<Access> accesses(OperationIndex i) const {
     return accesses_of(history_.operations[i].argument, history_.values);
   }
   Word initial_of(Word key) const {
@@ -199,8 +202,8 @@ class LongFork {
       (a.first[i] != nil ? only_a : only_b) = i;
     }
     if (only_a == keys.size() || only_b == keys.size()) return;
-    std::vector<std::uint32_t> both{a.second, b.second};
-    sort_ascending(both);
+    OperationList both{a.second, b.second};
+    sort_indexes(both);
     add_breach(verdict, {object, both,
                          of_key(history_, object) + with_process(history_, a.second) +
                              " saw the write of " + history_.values.plain(keys[only_a]) +
@@ -209,23 +212,23 @@ class LongFork {
   }
 
   const History& history_;
-  const std::vector<std::uint32_t>& operations_;
+  const OperationList& operations_;
   std::map<Word, Word> initial_;
 };
 
 // --- Sets --------------------------------------------------------------------------------------
 
 // An element is known once its add, or a read that contains it, has returned. The element is lost
-// if the last read began after that and lacks it.
+// if the last read began after that and lacks it. No read may have an element twice.
 class FullSet {
  public:
-  FullSet(const History& history, const std::vector<std::uint32_t>& operations)
+  FullSet(const History& history, const OperationList& operations)
       : history_(history), operations_(operations) {
-    for (const std::uint32_t i : operations) {
+    for (const OperationIndex i : operations) {
       const RecordedOperation& op = history.operations[i];
       if (op.action == Action::read && op.outcome == Observed::ok) reads_.push_back(i);
     }
-    sort_by(reads_, [&](std::uint32_t each) { return history.operations[each].returned; });
+    sort_by(reads_, [&](OperationIndex each) { return history.operations[each].returned; });
     latest_ = reads_;
     for (std::size_t i = latest_.size(); i-- > 1;) {
       if (history.operations[latest_[i]].called > history.operations[latest_[i - 1]].called) {
@@ -235,7 +238,7 @@ class FullSet {
   }
 
   void judge(ConsistencyVerdict& verdict) {
-    for (const std::uint32_t i : operations_) {
+    for (const OperationIndex i : operations_) {
       const RecordedOperation& op = history_.operations[i];
       if (op.action != Action::add) continue;
       Element& element = elements_[op.argument];
@@ -245,15 +248,20 @@ class FullSet {
     for (const Word each : history_.values.elements(history_.initial_of(operations_))) {
       elements_[each].was_there = true;
     }
-    for (const std::uint32_t read : reads_) {
+    for (const OperationIndex read : reads_) {
       for (const Word each : history_.values.elements(history_.operations[read].result)) {
-        const auto at = elements_.find(each);
-        if (at != elements_.end()) know(at->second, read);
+        Element& element = elements_[each];
+        if (std::exchange(element.last_in, read) == read) {
+          report_duplicate(verdict, each, read);
+          break;
+        }
+        know(element, read);
       }
     }
     std::size_t stable = 0;
     for (const auto& [word, element] : elements_) {
-      const std::uint32_t read = last_read_after(element);
+      if (!element.add.exists() && !element.was_there) continue;
+      const OperationIndex read = last_read_after(element);
       if (read == never) continue;
       if (has(read, word)) {
         ++stable;
@@ -274,12 +282,13 @@ class FullSet {
 
  private:
   struct Element {
-    std::uint32_t add = never;    // the first
-    std::uint32_t known = never;  // the first operation to confirm the element
+    OperationIndex add;      // the first
+    OperationIndex known;    // the first operation to confirm the element
+    OperationIndex last_in;  // the last read so far that has it
     bool was_there = false;
   };
 
-  void know(Element& element, std::uint32_t by) const {
+  void know(Element& element, OperationIndex by) const {
     const auto& all = history_.operations;
     if (element.known == never || all[by].returned < all[element.known].returned) {
       element.known = by;
@@ -287,15 +296,16 @@ class FullSet {
   }
 
   // Returns the read that began last among those that returned after the add was called.
-  std::uint32_t last_read_after(const Element& element) const {
+  OperationIndex last_read_after(const Element& element) const {
     const std::uint32_t asked = element.was_there ? 0 : history_.operations[element.add].called;
-    const auto at = std::partition_point(reads_.begin(), reads_.end(), [&](std::uint32_t read) {
+    const auto at = std::partition_point(reads_.begin(), reads_.end(), [&](OperationIndex read) {
       return history_.operations[read].returned < asked;
     });
-    return at == reads_.end() ? never : latest_[static_cast<std::size_t>(at - reads_.begin())];
+    return at == reads_.end() ? OperationIndex{}
+                              : latest_[static_cast<std::size_t>(at - reads_.begin())];
   }
 
-  bool has(std::uint32_t read, Word element) {
+  bool has(OperationIndex read, Word element) {
     if (read != sorted_read_) {
       sorted_read_ = read;
       sorted_ = history_.values.elements(history_.operations[read].result);
@@ -304,10 +314,18 @@ class FullSet {
     return std::binary_search(sorted_.begin(), sorted_.end(), element);
   }
 
-  void lose(ConsistencyVerdict& verdict, Word element, std::uint32_t read, const std::string& why,
-            std::vector<std::uint32_t> operations) const {
+  void report_duplicate(ConsistencyVerdict& verdict, Word element, OperationIndex read) const {
     const std::uint32_t object = history_.operations[read].object;
-    sort_ascending(operations);
+    add_breach(verdict, {object,
+                         {read},
+                         of_key(history_, object) + with_process(history_, read) + " has " +
+                             history_.values.say(element) + " twice, which no set can"});
+  }
+
+  void lose(ConsistencyVerdict& verdict, Word element, OperationIndex read, const std::string& why,
+            OperationList operations) const {
+    const std::uint32_t object = history_.operations[read].object;
+    sort_indexes(operations);
     const RecordedOperation& op = history_.operations[read];
     add_breach(verdict,
                {object, std::move(operations),
@@ -317,11 +335,11 @@ class FullSet {
   }
 
   const History& history_;
-  const std::vector<std::uint32_t>& operations_;
-  std::vector<std::uint32_t> reads_;   // as they returned
-  std::vector<std::uint32_t> latest_;  // for each suffix of reads_: the last to begin
+  const OperationList& operations_;
+  OperationList reads_;   // as they returned
+  OperationList latest_;  // for each suffix of reads_: the last to begin
   std::map<Word, Element> elements_;
-  std::uint32_t sorted_read_ = never;
+  OperationIndex sorted_read_;
   std::vector<Word> sorted_;
 };
 
@@ -329,7 +347,7 @@ class FullSet {
 
 ConsistencyVerdict judge_workload(const History& history, Model model) {
   ConsistencyVerdict verdict;
-  for (const std::vector<std::uint32_t>& operations : by_object(history)) {
+  for (const OperationList& operations : by_object(history)) {
     if (operations.empty()) continue;
     if (model == Model::bank) Bank(history, operations).judge(verdict);
     if (model == Model::long_fork) LongFork(history, operations).judge(verdict);

@@ -163,7 +163,7 @@ bool plainly_causal(const Plain& plain) {
 
 // Lamport's definition, by trying every interleaving.
 bool plainly_sequential(const History& h, const std::vector<SequentialObject>& objects,
-                        std::vector<std::vector<std::uint32_t>> sessions) {
+                        std::vector<OperationList> sessions) {
   bool over = true;
   for (std::size_t s = 0; s < sessions.size(); ++s) {
     if (sessions[s].empty()) continue;
@@ -171,7 +171,7 @@ bool plainly_sequential(const History& h, const std::vector<SequentialObject>& o
     over = over && !op.known();
     std::vector<SequentialObject> next = objects;
     if (!next[op.object].apply(op)) continue;
-    std::vector<std::vector<std::uint32_t>> rest = sessions;
+    std::vector<OperationList> rest = sessions;
     rest[s].erase(rest[s].begin());
     if (plainly_sequential(h, next, rest)) return true;
   }
@@ -216,6 +216,7 @@ History with_first_value(History history) {
   for (RecordedOperation& op : history.operations) {
     if (op.action == Action::read && op.known() && op.result == nil) op.result = first;
     if (op.action == Action::cas && op.expected == nil) op.expected = first;
+    if (op.action != Action::read && op.argument == nil) op.argument = first;
   }
   return history;
 }
@@ -260,15 +261,16 @@ void against_definition(Consistency model, WriteOrder writes, const WeakShape& s
 TEST_CASE("session guarantees are checked as their definitions say") {
   const WeakShape shape;
   const WeakShape one_key{6, 3, 1, true, false};
+  const WeakShape long_sessions{8, 2, 1, true, false};
   for (const Consistency model :
        {Consistency::session, Consistency::monotonic_reads, Consistency::read_your_writes,
         Consistency::monotonic_writes, Consistency::writes_follow_reads}) {
     CAPTURE(name_of(model));
     against_definition(model, WriteOrder::time, shape);
     against_definition(model, WriteOrder::time, one_key);
+    against_definition(model, WriteOrder::any, long_sessions);
   }
   against_definition(Consistency::session, WriteOrder::any, shape);
-  against_definition(Consistency::monotonic_reads, WriteOrder::any, one_key);
 }
 
 TEST_CASE("causal consistency is checked as its definition says") {
@@ -315,13 +317,13 @@ TEST_CASE("the core of a sequential violation fails by itself and is minimal") {
       const History history = RandomHistory(model, {7, 3, 3, 5, 2, true}, seed).make();
       if (judge_sequential(history, model, {}).answer != Holds::no) continue;
       ++failed;
-      const std::vector<std::uint32_t> core = sequential_core(history, model, {});
+      const OperationList core = sequential_core(history, model, {});
       INFO("seed ", seed, "\n", words_of(history));
       // Relaxes everything outside the core, and optionally one operation in it.
-      const auto fails = [&](std::uint32_t but) {
+      const auto fails = [&](OperationIndex but) {
         History part = history;
         std::vector<RecordedOperation> kept;
-        for (std::uint32_t i = 0; i < part.operations.size(); ++i) {
+        for (const OperationIndex i : indexes<OperationIndex>(part.operations.size())) {
           RecordedOperation op = part.operations[i];
           const bool relaxed = !std::binary_search(core.begin(), core.end(), i) || i == but;
           if (op.known() && relaxed) {
@@ -340,8 +342,8 @@ TEST_CASE("the core of a sequential violation fails by itself and is minimal") {
                                    by_session(part));
       };
       REQUIRE(!core.empty());
-      REQUIRE(fails(never));
-      for (const std::uint32_t needed : core) REQUIRE(!fails(needed));
+      REQUIRE(fails({}));
+      for (const OperationIndex needed : core) REQUIRE(!fails(needed));
       smaller += core.size() < history.operations.size() ? 1 : 0;
     }
   }
@@ -373,11 +375,11 @@ TEST_CASE("two tuples have one number if and only if they are equal") {
 
 TEST_CASE("the verifier rejects wrong sequential orders") {
   const History h = written({"0 write x 1", "0 write x 2", "1 read x 1"});
-  CHECK(refute_order(h, Model::reg, {0, 2, 1}).empty());
+  CHECK(refute_order(h, Model::reg, numbered({0, 2, 1})).empty());
   std::string texts;
-  const auto refuted = [&](const std::vector<std::uint32_t>& order) {
-    const std::string why = refute_order(h, Model::reg, order);
-    texts += to_json(order) + ": " + why + "\n";
+  const auto refuted = [&](std::initializer_list<std::size_t> order) {
+    const std::string why = refute_order(h, Model::reg, numbered(order));
+    texts += to_json(std::vector(order)) + ": " + why + "\n";
     return !why.empty();
   };
   CHECK(refuted({1, 0, 2}));  // against the order of a session
@@ -414,7 +416,7 @@ TEST_CASE("bounded staleness is checked as the plain search says" * doctest::tes
     bound.versions = versions;
     for (const bool unique : {true, false}) {
       both_verdicts(
-          {8, 4, 1, unique, !unique},
+          {8, 4, 1, unique, !unique, !unique},
           [&](const History& h) { return judge_staleness(h, Model::cas_register, bound, {}); },
           [&](const History& h) {
             std::vector<bool> taken(h.operations.size(), false);

@@ -31,7 +31,8 @@ bool plainly_excluded(const History& history) {
     for (std::size_t j = i + 1; j < history.operations.size(); ++j) {
       const RecordedOperation& other = history.operations[j];
       if (other.owner != op.owner || given_again(other)) continue;
-      if (other.action == Action::release) spans.back().end = other.called;
+      if (other.action == Action::release && other.outcome != Observed::refused)
+        spans.back().end = other.called;
       break;
     }
   }
@@ -94,6 +95,7 @@ TEST_CASE("a lock is never held twice and its tokens rise") {
 }
 
 TEST_CASE("mutual exclusion agrees with a pairwise comparison") {
+  constexpr std::array outcomes{Observed::ok, Observed::ok, Observed::unknown, Observed::refused};
   std::uint64_t held = 0;
   const std::uint64_t all = trials();
   for (std::uint64_t seed = 1; seed <= all; ++seed) {
@@ -119,7 +121,7 @@ TEST_CASE("mutual exclusion agrees with a pairwise comparison") {
       add(Action::acquire, Observed::ok);
       if (random.below(4) > 0) {
         at += static_cast<std::int64_t>(random.below(4));
-        add(Action::release, random.below(3) == 0 ? Observed::unknown : Observed::ok);
+        add(Action::release, outcomes[random.below(outcomes.size())]);
       }
       free_at[who] = at + 1;
     }

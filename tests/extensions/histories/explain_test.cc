@@ -170,11 +170,11 @@ TEST_CASE("every core fails by itself and is minimal") {
         return op.action == Action::read || op.action == Action::dequeue ? op.result : op.argument;
       };
       std::set<Word> spoken_of{nil};
-      for (const std::uint32_t i : why.core) spoken_of.insert(value(history.operations[i]));
+      for (const OperationIndex i : why.core) spoken_of.insert(value(history.operations[i]));
       const bool by_value = model == Model::reg || model == Model::queue;
       History part = history;
-      std::vector<std::uint32_t> rest;
-      for (std::uint32_t i = 0; i < part.operations.size(); ++i) {
+      OperationList rest;
+      for (const OperationIndex i : indexes<OperationIndex>(part.operations.size())) {
         RecordedOperation& op = part.operations[i];
         if (std::find(why.core.begin(), why.core.end(), i) == why.core.end()) {
           if (op.action == Action::read || op.outcome == Observed::refused) continue;
@@ -184,13 +184,13 @@ TEST_CASE("every core fails by itself and is minimal") {
         }
         rest.push_back(i);
       }
-      const auto fails = [&](const std::vector<std::uint32_t>& operations) {
+      const auto fails = [&](const OperationList& operations) {
         return make_search(part, model, operations)->run(1'000'000, 1 << 30) == SearchStatus::no;
       };
       REQUIRE(fails(rest));
-      for (const std::uint32_t needed : why.core) {
+      for (const OperationIndex needed : why.core) {
         const RecordedOperation saved = part.operations[needed];
-        std::vector<std::uint32_t> fewer = rest;
+        OperationList fewer = rest;
         if (saved.action == Action::read || saved.outcome == Observed::refused) {
           std::erase(fewer, needed);
         } else {
@@ -274,7 +274,7 @@ TEST_CASE("later results of open operations make a core smaller") {
   builder.add(9, Action::dequeue, 9, 40, 41).add(1, Action::dequeue, 1, 60, 61);
   const Explanation why = builder.explain();
   CHECK(why.stuck == 10);
-  CHECK(why.core == std::vector<std::uint32_t>{0, 10});
+  CHECK(why.core == numbered({0, 10}));
   CHECK(why.irreducible);
   CHECK(figures_in(why.sentence).include("dequeue 9 0.00000004 0.000000041, dequeue 1 0.00000006"));
   check_golden("extensions/histories/dequeue_out_of_order", why.sentence);
@@ -301,7 +301,7 @@ TEST_CASE("the prefix is the shortest also where a search waits for another oper
                                 .add(5, Action::cas, 6, 10, 11, Observed::refused)
                                 .explain();
   CHECK(later.stuck == 4);
-  CHECK(later.order == std::vector<std::uint32_t>{0, 1, 2});
+  CHECK(later.order == numbered({0, 1, 2}));
 }
 
 TEST_CASE("the longest linearizable prefix ends just before the failing return") {
@@ -313,10 +313,10 @@ TEST_CASE("the longest linearizable prefix ends just before the failing return")
                               .write(6, 7, 8)
                               .read(3, 9, 10)
                               .explain();
-  CHECK(why.order == std::vector<std::uint32_t>{0, 1, 2, 3});
+  CHECK(why.order == numbered({0, 1, 2, 3}));
   CHECK(why.states == std::vector<std::string>{"6"});
   CHECK(why.stuck == 4);
-  CHECK(why.core == std::vector<std::uint32_t>{0, 1, 4});
+  CHECK(why.core == numbered({0, 1, 4}));
 }
 
 TEST_CASE("a page shades the faults of nemeses and runs, and draws every operation") {

@@ -9,6 +9,7 @@
 #include "sim/base/random.h"
 #include "sim/extensions/histories/histories.h"
 #include "sim/extensions/histories/transactions/dependencies.h"
+#include "sim/extensions/histories/transactions/write_orders.h"
 #include "tests/extensions/histories/transaction_oracle.h"
 
 namespace ballast::history {
@@ -59,7 +60,8 @@ TransactionHistory random_transactions(const Kind& kind, std::uint64_t seed) {
   Stream random(seed, Purpose::operation, 0);
   TransactionHistory history;
   constexpr std::uint64_t keys = 2;
-  const std::uint64_t count = 2 + random.below(3);
+  const bool are_short = seed % 7 < 2;
+  const std::uint64_t count = are_short ? 4 : 2 + random.below(3);
   history.keys = {"x", "y"};
   const bool lists = kind.model == TransactionModel::list_append;
   if (!kind.plain && random.below(3) == 0) {
@@ -73,7 +75,8 @@ TransactionHistory random_transactions(const Kind& kind, std::uint64_t seed) {
     Transaction transaction;
     transaction.process = t;
     const std::uint64_t begin = random.below(8);
-    const std::uint64_t length = 2 + random.below(8);
+    // Short transactions make chains in real time.
+    const std::uint64_t length = are_short ? 1 : 2 + random.below(8);
     transaction.invoked = Time{static_cast<std::int64_t>(begin * 10)};
     transaction.ended = Time{static_cast<std::int64_t>((begin + length) * 10)};
     transaction.first = static_cast<std::uint32_t>(history.micro_ops.size());
@@ -83,7 +86,7 @@ TransactionHistory random_transactions(const Kind& kind, std::uint64_t seed) {
     std::uint64_t last = begin * 10;
     for (std::uint32_t i = 0; i < transaction.count; ++i) {
       MicroOp micro;
-      micro.key = static_cast<std::uint32_t>(random.below(keys));
+      micro.key = KeyIndex(random.below(keys));
       micro.is_write = random.below(2) == 0;
       if (micro.is_write) {
         micro.value =
@@ -100,7 +103,7 @@ TransactionHistory random_transactions(const Kind& kind, std::uint64_t seed) {
     return a.at != b.at ? a.at < b.at : a.transaction < b.transaction;
   });
   std::vector<std::vector<Word>> pasts(keys);
-  for (std::uint32_t key = 0; key < keys; ++key) pasts[key] = {history.initially(key)};
+  for (const KeyIndex key : indexes<KeyIndex>(keys)) pasts[key] = {history.initially(key)};
   for (const Instant& instant : instants) {
     MicroOp& micro = history.micro_ops[instant.micro];
     const Fate fate = history.transactions[instant.transaction].fate;
@@ -187,7 +190,7 @@ class SnapshotStore {
     t.count = static_cast<std::uint32_t>(1 + random_.below(4));
     std::array<Word, keys> own = values_;
     for (std::uint32_t i = 0; i < t.count; ++i) {
-      const auto key = static_cast<std::uint32_t>(random_.below(keys));
+      const auto key = KeyIndex(random_.below(keys));
       const bool is_write = random_.below(2) == 0;
       history_.micro_ops.push_back({is_write ? ++fresh_ : own[key], key, is_write});
       client.writes[key] = client.writes[key] || is_write;
@@ -332,6 +335,35 @@ TEST_CASE("an isolation holds if and only if some order that it allows explains 
     compare_with_definition(TransactionModel::list_append, isolation);
     compare_with_definition(TransactionModel::rw_register, isolation);
   }
+}
+
+TEST_CASE("no shortcut of the search for an order of writes changes its answer") {
+  std::uint64_t refuted = 0;
+  for (std::uint64_t seed = 1; seed <= attempts(); ++seed) {
+    const TransactionModel model = TransactionModel::rw_register;
+    const TransactionHistory history = random_transactions({model, false, true}, seed);
+    const Dependencies dependencies(history, model);
+    TransactionList members;
+    for (const TransactionIndex t : history.indexes()) {
+      if (dependencies.happened(t)) members.push_back(t);
+    }
+    const auto answer = [&](bool makes_forced_choices, bool tries_order_of_calls) {
+      const OrderRules rules{.snapshots = seed % 2 == 0,
+                             .extra = seed % 5 == 0 ? ExtraOrder::nothing : ExtraOrder::realtime,
+                             .makes_forced_choices = makes_forced_choices,
+                             .tries_order_of_calls = tries_order_of_calls};
+      std::uint64_t budget = 100'000'000;
+      return WriteOrders(history, dependencies, rules, members).exists(budget);
+    };
+    const Holds plain = answer(false, false);
+    INFO("seed ", seed, "\n", in_lines(history));
+    REQUIRE(plain != Holds::unknown);
+    REQUIRE(answer(true, false) == plain);
+    REQUIRE(answer(false, true) == plain);
+    REQUIRE(answer(true, true) == plain);
+    refuted += plain == Holds::no ? 1 : 0;
+  }
+  CHECK(refuted > attempts() / 100);
 }
 
 TEST_CASE("a snapshot store always satisfies snapshot isolation") {

@@ -166,8 +166,7 @@ TEST_CASE("the log order gives a witness even with wrong positions for reads") {
       CAPTURE(seed);
       const Shape shape{40, 6, 3, 6, 0, true, model == Model::fenced_lock};
       History history = RandomHistory(model, shape, seed).make();
-      std::vector<std::uint32_t> all(history.operations.size());
-      std::iota(all.begin(), all.end(), 0U);
+      const OperationList all = by_object(history).front();
       REQUIRE(witness_by_log(history, model, all));
       // Remove the log positions of some reads and falsify others.
       for (RecordedOperation& op : history.operations) {
@@ -201,12 +200,12 @@ TEST_CASE("the verifier rejects wrong linearizations") {
       const ObjectVerdict& verdict = check.objects()[0];
       REQUIRE(verdict.answer == Linearizability::yes);
       std::vector<std::uint8_t> marks;
-      const auto violation = [&](const std::vector<std::uint32_t>& order) {
+      const auto violation = [&](const OperationList& order) {
         return refute_witness(history, model, verdict.operations, order, marks);
       };
       REQUIRE(violation(verdict.witness).empty());
       for (std::size_t i = 0; i < verdict.witness.size(); ++i) {
-        std::vector<std::uint32_t> order = verdict.witness;
+        OperationList order = verdict.witness;
         order.push_back(order[i]);
         // A repeated operation gets the same objection as one that is not of this object.
         CHECK(!violation(order).empty());
@@ -220,7 +219,7 @@ TEST_CASE("the verifier rejects wrong linearizations") {
         std::swap(order[i - 1], order[i]);
         SequentialObject machine(model, history.values);
         bool legal = true;
-        for (const std::uint32_t index : order) {
+        for (const OperationIndex index : order) {
           legal = legal && machine.apply(history.operations[index]);
         }
         const bool timely =

@@ -59,7 +59,7 @@ class TransactionOracle {
   Store initial_store() const {
     Store store;
     for (std::uint32_t key = 0; key < history_.keys.size(); ++key) {
-      store[key] = as_read(history_.initially(key));
+      store[key] = as_read(history_.initially(KeyIndex(key)));
     }
     return store;
   }

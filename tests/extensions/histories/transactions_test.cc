@@ -166,6 +166,20 @@ TEST_CASE("cycles that need the order of a process or real time have a name of t
         Names{"G-single-realtime"});
 }
 
+TEST_CASE("real time orders two transactions whatever is called and returns between them") {
+  Stream random(1, Purpose::operation, 0);
+  for (int round = 0; round < 100; ++round) {
+    std::vector<Spoken> all{{0, "[:append :x 1]", 3, 4}, {1, "[:r :x []]", 10, 11}};
+    for (int process = 2; process < 5; ++process) {
+      const auto begin = static_cast<std::int64_t>(random.below(10));
+      all.push_back(
+          {process, "[:r :y []]", begin, begin + 1 + static_cast<std::int64_t>(random.below(10))});
+    }
+    INFO(edn_of(all));
+    REQUIRE(anomalies(all) == Names{"G-single-realtime"});
+  }
+}
+
 TEST_CASE("anomalies without a cycle: internal, garbage, duplicates, incompatible orders") {
   CHECK(anomalies({{0, "[:append :x 1] [:r :x []]", 1, 2}}).count("internal") == 1);
   CHECK(anomalies({{0, "[:w :x 1] [:r :x 2]", 1, 2}, {1, "[:w :x 2]", 1, 2}}, reg)
@@ -219,7 +233,7 @@ TEST_CASE("a page draws each cycle among its neighbouring transactions") {
                    list);
   const TransactionVerdict verdict = judge_transactions(history, list, Isolation::serializable);
   REQUIRE(verdict.anomalies.size() == 1);
-  CHECK(verdict.anomalies[0].transactions == std::vector<std::uint32_t>{0, 1});
+  CHECK(verdict.anomalies[0].transactions == std::vector{TransactionIndex(0), TransactionIndex(1)});
   CHECK(!verdict.anomalies[0].sentence.empty());
   const std::string page = as_html(history, list, Isolation::serializable, verdict, "txn <s>");
   const Value section = first_section(page);

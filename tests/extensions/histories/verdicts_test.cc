@@ -64,10 +64,11 @@ class Notation {
     } else if (word == "a" || word == "w" || word == "r") {
       end_of_read();
       reads_ = word == "r";
-      history_.micro_ops.push_back({nil, 0, !reads_});
+      history_.micro_ops.push_back({nil, KeyIndex(0), !reads_});
     } else if (word >= "a") {
       const auto at = std::find(history_.keys.begin(), history_.keys.end(), word);
-      history_.micro_ops.back().key = static_cast<std::uint32_t>(at - history_.keys.begin());
+      history_.micro_ops.back().key =
+          KeyIndex(static_cast<std::size_t>(at - history_.keys.begin()));
       if (at == history_.keys.end()) history_.keys.push_back(word);
     } else if (reads_) {
       seen_.push_back(std::stoll(word));

@@ -27,6 +27,7 @@ struct WeakShape {
   std::uint64_t keys = 2;
   bool unique = true;
   bool cas = false;
+  bool restores = false;  // Some writes bring back the initial value.
 };
 
 inline History weak_history(const WeakShape& shape, std::uint64_t seed) {
@@ -61,6 +62,7 @@ inline History weak_history(const WeakShape& shape, std::uint64_t seed) {
       op.action = shape.cas && kind == 4 ? Action::cas : Action::write;
       op.expected = op.action == Action::cas ? seen : nil;
       op.argument = static_cast<Word>(shape.unique ? i + 1 : 1 + random.below(2));
+      if (shape.restores && random.below(4) == 0) op.argument = nil;
       past.push_back(op.argument);
       if (random.below(6) == 0) {
         op.outcome = Observed::unknown;

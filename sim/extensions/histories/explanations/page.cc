@@ -42,7 +42,7 @@ class SectionData {
       drawn_.insert(*at);
       --spare;
     }
-    for (const std::uint32_t index : drawn_) {
+    for (const OperationIndex index : drawn_) {
       const RecordedOperation& op = history.operations[index];
       first_ = std::min(first_, op.invoked);
       last_ = std::max(last_, op.known() ? op.ended : op.invoked);
@@ -51,14 +51,14 @@ class SectionData {
 
   ResultRow row(const std::vector<Band>& all_bands) const {
     std::vector<ResultRow> operations, order, arrows, bands;
-    for (const std::uint32_t index : drawn_) operations.push_back(operation(index));
+    for (const OperationIndex index : drawn_) operations.push_back(operation(index));
     std::uint64_t number = 0;
     std::uint64_t after = 0;  // an operation takes effect after the calls of all before it
-    for (const std::uint64_t index : why_.order) {
+    for (const OperationIndex index : why_.order) {
       ++number;
       after = std::max<std::uint64_t>(after, history_.operations[index].called);
-      if (drawn_.contains(static_cast<std::uint32_t>(index)))
-        order.push_back({{"id", index}, {"number", number}, {"after", after}});
+      if (drawn_.contains(index))
+        order.push_back({{"id", std::uint64_t{index}}, {"number", number}, {"after", after}});
     }
     for (const auto& [from, to, text, hint] : section_.arrows)
       arrows.push_back({{"from", std::uint64_t{from}},
@@ -73,7 +73,8 @@ class SectionData {
             {"headline", why_.headline},
             {"sentence", why_.sentence},
             {"states", joined(why_.states, "; ")},
-            {"core", json_cell(to_json(why_.core))},
+            {"core",
+             json_cell(to_json(std::vector<std::uint32_t>(why_.core.begin(), why_.core.end())))},
             {"count", std::uint64_t{section_.operations.size()}},
             {"operations", list_cell(operations)},
             {"order", list_cell(order)},
@@ -89,7 +90,7 @@ class SectionData {
         {{"at", at - first_}, {"rank", std::uint64_t{rank}}, {"text", say_time(history_, at)}});
   }
 
-  ResultRow operation(std::uint32_t index) const {
+  ResultRow operation(OperationIndex index) const {
     const RecordedOperation& op = history_.operations[index];
     const auto own = section_.labels.find(index);
     const PageSection::Label label =
@@ -115,7 +116,7 @@ class SectionData {
   const History& history_;
   const PageSection& section_;
   const Explanation& why_;
-  std::set<std::uint32_t> drawn_;
+  std::set<OperationIndex> drawn_;
   Time first_ = Time::max();
   Time last_{std::numeric_limits<std::int64_t>::min()};
 };

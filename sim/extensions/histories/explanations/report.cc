@@ -24,7 +24,7 @@ std::string count(std::size_t n, const std::string& what) {
 
 }  // namespace
 
-std::string line_of(const History& history, std::uint32_t index) {
+std::string line_of(const History& history, OperationIndex index) {
   const RecordedOperation& op = history.operations[index];
   std::string who = say_process(op.process, history.values);
   who.resize(std::max<std::size_t>(who.size(), 12), ' ');
@@ -34,7 +34,7 @@ std::string line_of(const History& history, std::uint32_t index) {
          (op.known() ? say_time(history, op.ended) : "unknown");
 }
 
-void write_operation(JsonWriter& w, const History& history, std::uint32_t index) {
+void write_operation(JsonWriter& w, const History& history, OperationIndex index) {
   const RecordedOperation& op = history.operations[index];
   w.begin_object().key("process").raw(history.values.json(op.process));
   w.member("f", name_of(op.action));
@@ -57,7 +57,7 @@ void write_operation(JsonWriter& w, const History& history, std::uint32_t index)
 namespace {
 
 void add_list(std::string& text, const History& history, const std::string& heading,
-              const std::vector<std::uint32_t>& operations) {
+              const OperationList& operations) {
   if (operations.empty()) return;
   text += "  " + heading + "\n";
   for (std::size_t i = 0; i < operations.size() && i < max_listed; ++i) {
@@ -93,9 +93,9 @@ std::string in_text(const Judgement& judgement, const Explanation& explanation) 
 }
 
 void write_operations(JsonWriter& w, const History& history, std::string_view key,
-                      const std::vector<std::uint32_t>& operations) {
+                      const OperationList& operations) {
   w.key(key).begin_array();
-  for (const std::uint32_t index : operations) write_operation(w, history, index);
+  for (const OperationIndex index : operations) write_operation(w, history, index);
   w.end_array();
 }
 

@@ -46,8 +46,8 @@ std::string as_text(const WeakJudgement& judgement);
 ResultRow as_data(const WeakJudgement& judgement);
 
 // "process 3     read -> 5                 1.2 s to 1.3 s"
-std::string line_of(const History& history, std::uint32_t index);
-void write_operation(JsonWriter& w, const History& history, std::uint32_t index);
+std::string line_of(const History& history, OperationIndex index);
+void write_operation(JsonWriter& w, const History& history, OperationIndex index);
 
 // The part of a page that shows one object: the conflicting operations among their neighbours.
 struct PageSection {
@@ -60,7 +60,7 @@ struct PageSection {
   };
 
   Explanation explanation;
-  std::vector<std::uint32_t> operations;
+  OperationList operations;
   // Replaces the default text of an operation's bar, in a short and a full form.
   struct Label {
     std::string brief;

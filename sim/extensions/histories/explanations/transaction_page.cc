@@ -33,8 +33,7 @@ History as_operations(const TransactionHistory& transactions) {
 }
 
 // Adds the transactions that overlap the anomaly in time and share a key with it.
-std::vector<std::uint32_t> with_neighbours(const TransactionHistory& history,
-                                           const std::vector<std::uint32_t>& core) {
+OperationList with_neighbours(const TransactionHistory& history, const TransactionList& core) {
   std::set<std::uint32_t> keys;
   std::uint32_t from = never;
   std::uint32_t to = 0;
@@ -53,12 +52,14 @@ std::vector<std::uint32_t> with_neighbours(const TransactionHistory& history,
                                     [&](const MicroOp& m) { return keys.contains(m.key); });
     if (shares) chosen.insert(i);
   }
-  return {chosen.begin(), chosen.end()};
+  return OperationList(chosen.begin(), chosen.end());
 }
 
 PageSection section_of(const TransactionHistory& history, const Anomaly& anomaly) {
   PageSection section;
-  section.explanation.core = anomaly.transactions;
+  // The chart draws each transaction as the operation with the same number.
+  section.explanation.core =
+      OperationList(anomaly.transactions.begin(), anomaly.transactions.end());
   section.explanation.sentence = anomaly.sentence;
   section.operations = with_neighbours(history, anomaly.transactions);
   const auto name = [](std::size_t i) { return "T" + std::to_string(i + 1); };

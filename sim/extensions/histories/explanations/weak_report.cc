@@ -60,7 +60,7 @@ ResultRow as_data(const WeakJudgement& judgement) {
     w.member("key", std::string_view(history.objects[breach.object]));
     w.member("why", std::string_view(breach.sentence));
     w.key("core").begin_array();
-    for (const std::uint32_t index : breach.operations) write_operation(w, history, index);
+    for (const OperationIndex index : breach.operations) write_operation(w, history, index);
     w.end_array().end_object();
   }
   w.end_array();
@@ -80,7 +80,7 @@ ResultRow as_data(const WeakJudgement& judgement) {
 
 void add_to(Page& page, const WeakJudgement& judgement) {
   const History& history = *judgement.history;
-  const std::vector<std::vector<std::uint32_t>> all = by_object(history);
+  const std::vector<OperationList> all = by_object(history);
   page.findings.push_back(headline(judgement));
   for (const Violation& breach : judgement.verdict.breaches) {
     PageSection section;
@@ -88,14 +88,15 @@ void add_to(Page& page, const WeakJudgement& judgement) {
     section.explanation.core = breach.operations;
     section.explanation.sentence = breach.sentence;
     std::set<std::uint32_t> objects;
-    for (const std::uint32_t i : breach.operations) objects.insert(history.operations[i].object);
+    for (const OperationIndex i : breach.operations) objects.insert(history.operations[i].object);
     for (const std::uint32_t object : objects) {
       section.operations.insert(section.operations.end(), all[object].begin(), all[object].end());
     }
-    sort_ascending(section.operations);
+    sort_indexes(section.operations);
     const auto last = std::max_element(
-        breach.operations.begin(), breach.operations.end(), [&](std::uint32_t a, std::uint32_t b) {
-          const auto end = [&](std::uint32_t i) {
+        breach.operations.begin(), breach.operations.end(),
+        [&](OperationIndex a, OperationIndex b) {
+          const auto end = [&](OperationIndex i) {
             return history.operations[i].known() ? history.operations[i].returned : 0;
           };
           return end(a) < end(b);

@@ -13,9 +13,9 @@ namespace {
 
 class Guess {
  public:
-  Guess(const History& history, const std::vector<std::uint32_t>& operations, Values& values)
+  Guess(const History& history, const OperationList& operations, Values& values)
       : history_(history), operations_(operations), values_(values) {
-    for (const std::uint32_t i : operations) {
+    for (const OperationIndex i : operations) {
       if (op(i).known()) returns_.push_back(i);
       if (op(i).outcome == Observed::refused || op(i).argument == nil) continue;
       const auto fresh = static_cast<std::uint32_t>(puts_.size());
@@ -29,7 +29,7 @@ class Guess {
         put.second = i;
       }
     }
-    sort_by(returns_, [&](std::uint32_t each) { return history.operations[each].returned; });
+    sort_by(returns_, [&](OperationIndex each) { return history.operations[each].returned; });
   }
 
   Word of(Model model) {
@@ -60,12 +60,12 @@ class Guess {
   }
 
  private:
-  const RecordedOperation& op(std::uint32_t i) const { return history_.operations[i]; }
+  const RecordedOperation& op(OperationIndex i) const { return history_.operations[i]; }
 
   // The first two operations that put a value there.
   struct Put {
-    std::uint32_t first = never;
-    std::uint32_t second = never;
+    OperationIndex first;
+    OperationIndex second;
   };
   // A cas writes.
   static std::uint64_t number(Action action) {
@@ -74,16 +74,16 @@ class Guess {
 
   // Whether another operation, which had begun when this one returned, may have put the value
   // there.
-  bool was_put(Action action, Word value, std::uint32_t seer) const {
+  bool was_put(Action action, Word value, OperationIndex seer) const {
     const std::uint32_t at = put_numbers_.find(number(action), static_cast<std::uint64_t>(value));
     if (at == PairTable::none) return false;
-    const std::uint32_t by = puts_[at].first == seer ? puts_[at].second : puts_[at].first;
+    const OperationIndex by = puts_[at].first == seer ? puts_[at].second : puts_[at].first;
     return by != never && op(by).called < op(seer).returned;
   }
 
   // The first value that was seen and not written, without what was appended to it.
   Word value() {
-    for (const std::uint32_t i : returns_) {
+    for (const OperationIndex i : returns_) {
       if (!looks(op(i)) || seen_by(op(i)) == nil || was_put(Action::write, seen_by(op(i)), i)) {
         continue;
       }
@@ -99,7 +99,7 @@ class Guess {
   Word elements(Action looks, Action puts) {
     std::vector<Word> found;
     std::set<Word> known;
-    for (const std::uint32_t i : returns_) {
+    for (const OperationIndex i : returns_) {
       if (op(i).action != looks || op(i).outcome != Observed::ok) continue;
       std::vector<Word> seen{op(i).result};
       if (looks == Action::read) seen = values_.elements(op(i).result);
@@ -113,10 +113,10 @@ class Guess {
 
   // The result of the first read, without what had been added by then.
   Word sum() const {
-    for (const std::uint32_t i : returns_) {
+    for (const OperationIndex i : returns_) {
       if (op(i).action != Action::read) continue;
       Word first = op(i).result == nil ? 0 : op(i).result;
-      for (const std::uint32_t other : operations_) {
+      for (const OperationIndex other : operations_) {
         if (op(other).action == Action::add && op(other).returned < op(i).called) {
           first -= op(other).argument;
         }
@@ -127,7 +127,7 @@ class Guess {
   }
 
   Word decision() const {
-    for (const std::uint32_t i : returns_) {
+    for (const OperationIndex i : returns_) {
       if (op(i).argument == op(i).result) continue;
       if (!was_put(Action::propose, op(i).result, i)) return op(i).result;
     }
@@ -145,10 +145,10 @@ class Guess {
   }
 
   const History& history_;
-  const std::vector<std::uint32_t>& operations_;
+  const OperationList& operations_;
   Values& values_;
-  std::vector<std::uint32_t> returns_;  // known operations, as they returned
-  PairTable put_numbers_;               // by action and value
+  OperationList returns_;  // known operations, as they returned
+  PairTable put_numbers_;  // by action and value
   std::vector<Put> puts_;
 };
 
@@ -156,7 +156,7 @@ class Guess {
 
 std::vector<Word> guess_initial(const History& history, Model model, Values& values) {
   std::vector<Word> words;
-  for (const std::vector<std::uint32_t>& operations : by_object(history)) {
+  for (const OperationList& operations : by_object(history)) {
     words.push_back(Guess(history, operations, values).of(model));
   }
   const bool found = std::any_of(words.begin(), words.end(), [](Word each) { return each != nil; });

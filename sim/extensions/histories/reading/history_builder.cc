@@ -246,9 +246,16 @@ bool HistoryBuilder::set_result(const ParsedLine& line, RecordedOperation& opera
   if (operation.action == Action::txn) {
     return (!scratch_.is_list && scratch_.word == nil) || set_accesses(line, operation);
   }
-  if (options_.model == Model::set && scratch_.is_list) {
-    sort_ascending(scratch_.list);
+  const bool reads_list = options_.model == Model::set || options_.model == Model::set_full ||
+                          options_.model == Model::bank;
+  if (reads_list && !scratch_.is_list && scratch_.word != nil && !Values::is_list(scratch_.word)) {
+    complain(ErrorCode::wrong_value, line,
+             options_.model == Model::bank
+                 ? "the value read from a bank is no map or list of balances"
+                 : "the value read from a set is no list or set");
+    return false;
   }
+  if (options_.model == Model::set && scratch_.is_list) sort_ascending(scratch_.list);
   operation.result = whole(scratch_);
   // An acquire that only echoes its argument has no token.
   if (operation.action == Action::acquire && operation.result == operation.argument) {
@@ -331,6 +338,7 @@ History HistoryBuilder::finish() {
   }
   history_.operations.resize(kept);
   history_.remarks = std::move(remarks_);
+  if (options_.model == Model::append_list) history_.values.name_nil("[]");
   set_initial();
   put_in_order(history_);
   for (RecordedOperation& operation : history_.operations) {

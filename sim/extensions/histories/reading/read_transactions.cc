@@ -83,7 +83,7 @@ class TransactionBuilder final : public OperationReader {
     if (key == history_.keys.size()) {
       history_.keys.push_back(history_.values.plain(micro.key));
     }
-    history_.micro_ops.push_back({reads ? nil : micro.value, key, !reads});
+    history_.micro_ops.push_back({reads ? nil : micro.value, KeyIndex(key), !reads});
   }
 
   void end(const ParsedLine& line, std::uint32_t index, std::uint32_t began) override {

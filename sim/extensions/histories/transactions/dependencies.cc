@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "sim/base/assert.h"
 #include "sim/base/describe.h"
 #include "sim/base/sort.h"
 
@@ -25,12 +26,12 @@ Dependencies::Dependencies(const TransactionHistory& history, TransactionModel m
       graph_(static_cast<std::uint32_t>(history.transactions.size())) {
   by_key_.resize(history.keys.size());
   happened_.resize(history.transactions.size());
-  for (std::uint32_t t = 0; t < happened_.size(); ++t) {
+  for (const TransactionIndex t : history_.indexes()) {
     happened_[t] = transaction(t).fate == Fate::committed;
   }
   collect_writes();
   if (model == TransactionModel::list_append) measure_lists();
-  for (std::uint32_t t = 0; t < happened_.size(); ++t) {
+  for (const TransactionIndex t : history_.indexes()) {
     if (transaction(t).fate == Fate::committed) check_internal(t);
   }
   if (model == TransactionModel::list_append) {
@@ -44,7 +45,7 @@ Dependencies::Dependencies(const TransactionHistory& history, TransactionModel m
     infer_commits();
     link_registers();
   }
-  for (std::uint32_t t = 0; t < happened_.size(); ++t) {
+  for (const TransactionIndex t : history_.indexes()) {
     if (transaction(t).fate == Fate::committed) check_future(t);
   }
   check_lost_updates();
@@ -53,14 +54,13 @@ Dependencies::Dependencies(const TransactionHistory& history, TransactionModel m
   graph_.finish();
 }
 
-void Dependencies::add(AnomalyKind kind, std::vector<std::uint32_t> transactions,
-                       std::string reason) {
+void Dependencies::add(AnomalyKind kind, TransactionList transactions, std::string reason) {
   ++anomaly_count_;
   if (of_kind_[static_cast<std::size_t>(kind)]++ >= max_of_a_kind) return;
   anomalies_.push_back({kind, ExtraOrder::nothing, std::move(transactions), {reason}, {}, reason});
 }
 
-std::string Dependencies::locate(std::uint32_t t) const {
+std::string Dependencies::locate(TransactionIndex t) const {
   return place_of(transaction(t), history_.values);
 }
 
@@ -77,20 +77,20 @@ bool Dependencies::repeats(const Transaction& t, const MicroOp* micro) const {
   return false;
 }
 
-bool Dependencies::writes_key(const Transaction& t, std::uint32_t key) const {
+bool Dependencies::writes_key(const Transaction& t, KeyIndex key) const {
   return std::any_of(history_.begin_of(t), history_.end_of(t),
                      [&](const MicroOp& each) { return each.is_write && each.key == key; });
 }
 
 void Dependencies::collect_writes() {
   std::vector<bool> doubted(history_.keys.size(), false);
-  for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
+  for (const TransactionIndex t : history_.indexes()) {
     const MicroOp* const end = history_.end_of(transaction(t));
     for (const MicroOp* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
       if (!micro->is_write) continue;
-      const auto fresh = static_cast<std::uint32_t>(writes_.size());
-      const std::uint32_t at =
-          write_of_.insert(micro->key, static_cast<std::uint64_t>(micro->value), fresh);
+      const WriteIndex fresh = writes_.fresh();
+      const WriteIndex at(
+          write_of_.insert(micro->key, static_cast<std::uint64_t>(micro->value), fresh));
       Write write{t, micro->key, micro->value, none, true, false, false};
       write.final = std::none_of(micro + 1, end, [&](const MicroOp& later) {
         return later.is_write && later.key == micro->key;
@@ -113,13 +113,14 @@ void Dependencies::collect_writes() {
         }
         doubted[micro->key] = true;
       }
-      writes_.push_back(write);
+      writes_.add(write);
       by_key_[micro->key].push_back(fresh);
     }
   }
 }
 
-void Dependencies::observe(std::uint32_t reader, std::uint32_t write, bool last) {
+void Dependencies::observe(TransactionIndex reader, WriteIndex write, bool last) {
+  SIM_ASSERT(transaction(reader).fate == Fate::committed, "only a committed read is known");
   Write& seen = writes_[write];
   seen.observed = true;
   if (seen.ambiguous || seen.transaction == reader) return;
@@ -144,13 +145,13 @@ void Dependencies::infer_commits() {
 }
 
 // Reports a read of a value that the same transaction writes only later.
-void Dependencies::check_future(std::uint32_t t) {
+void Dependencies::check_future(TransactionIndex t) {
   const MicroOp* const end = history_.end_of(transaction(t));
   for (const MicroOp* read = history_.begin_of(transaction(t)); read != end; ++read) {
     if (read->is_write || read->value == nil) continue;
     const MicroOp* const later = std::find_if(read + 1, end, [&](const MicroOp& each) {
       if (!each.is_write || each.key != read->key) return false;
-      const std::uint32_t write = find_write(each.key, each.value);
+      const WriteIndex write = find_write(each.key, each.value);
       if (writes_[write].ambiguous) return false;
       return model_ == TransactionModel::list_append ? holds(read->key, read->value, write)
                                                      : read->value == each.value;
@@ -168,18 +169,19 @@ void Dependencies::check_future(std::uint32_t t) {
 // Reports two transactions that read the same version of a key and both wrote the key.
 void Dependencies::check_lost_updates() {
   PairTable first_of;
-  for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
+  for (const TransactionIndex t : history_.indexes()) {
     if (transaction(t).fate != Fate::committed) continue;
     const MicroOp* const end = history_.end_of(transaction(t));
     for (const MicroOp* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
       if (micro->is_write || !external(transaction(t), micro)) continue;
       if (!writes_key(transaction(t), micro->key)) continue;
-      const std::uint32_t other =
-          first_of.insert(micro->key, static_cast<std::uint64_t>(micro->value), t);
+      const TransactionIndex other(
+          first_of.insert(micro->key, static_cast<std::uint64_t>(micro->value), t));
       if (other == t) continue;
       const bool lists = model_ == TransactionModel::list_append;
-      const std::uint32_t write = micro->value == nil ? none : find_write(micro->key, micro->value);
-      if (!lists && write != none && writes_[write].ambiguous) continue;
+      const WriteIndex write =
+          micro->value == nil ? WriteIndex{} : find_write(micro->key, micro->value);
+      if (!lists && write.exists() && writes_[write].ambiguous) continue;
       add(AnomalyKind::lost_update, {other, t},
           "T1 and T2 both read key " + history_.keys[micro->key] + " as " +
               history_.values.say(micro->value) + " and then wrote it");
@@ -187,41 +189,40 @@ void Dependencies::check_lost_updates() {
   }
 }
 
-void Dependencies::link(std::uint32_t a, std::uint32_t b, Dependency kind) {
+void Dependencies::link(TransactionIndex a, TransactionIndex b, Dependency kind) {
   if (a != b) graph_.add(a, b, kind);
 }
 
 // Orders each reader before each writer other than itself. Auxiliary nodes avoid a quadratic number
 // of arcs. Transactions that both read and write are linked in a ring.
-void Dependencies::link_all(std::vector<std::uint32_t> readers,
-                            std::vector<std::uint32_t> writers) {
-  for (std::vector<std::uint32_t>* each : {&readers, &writers}) {
-    sort_ascending(*each);
+void Dependencies::link_all(TransactionList readers, TransactionList writers) {
+  for (TransactionList* each : {&readers, &writers}) {
+    sort_indexes(*each);
     each->erase(std::unique(each->begin(), each->end()), each->end());
   }
   constexpr std::size_t few = 16;
   if (readers.size() * writers.size() <= few || readers.size() <= 1 || writers.size() <= 1) {
-    for (const std::uint32_t reader : readers) {
-      for (const std::uint32_t writer : writers) link(reader, writer, rw);
+    for (const TransactionIndex reader : readers) {
+      for (const TransactionIndex writer : writers) link(reader, writer, rw);
     }
     return;
   }
-  std::vector<std::uint32_t> both;
+  TransactionList both;
   std::set_intersection(readers.begin(), readers.end(), writers.begin(), writers.end(),
                         std::back_inserter(both));
   const std::uint32_t for_all = graph_.add_node();
   const std::uint32_t for_others = graph_.add_node();
-  for (const std::uint32_t writer : writers) {
+  for (const TransactionIndex writer : writers) {
     const bool reads = std::binary_search(both.begin(), both.end(), writer);
     graph_.add(for_all, writer, OrderGraph::pass);
     if (!reads) graph_.add(for_others, writer, OrderGraph::pass);
   }
-  for (const std::uint32_t reader : readers) {
+  for (const TransactionIndex reader : readers) {
     const bool writes = std::binary_search(both.begin(), both.end(), reader);
     graph_.add(reader, writes ? for_others : for_all, rw);
   }
   for (std::size_t i = 0; both.size() > 1 && i < both.size(); ++i) {
-    const std::uint32_t next = both[(i + 1) % both.size()];
+    const TransactionIndex next = both[(i + 1) % both.size()];
     link(both[i], next, rw);
     if (both.size() > 2) link(next, both[i], rw);
   }
@@ -229,8 +230,8 @@ void Dependencies::link_all(std::vector<std::uint32_t> readers,
 
 void Dependencies::add_session_order() {
   WordTable processes;
-  std::vector<std::uint32_t> last;
-  for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
+  TransactionList last;
+  for (const TransactionIndex t : history_.indexes()) {
     if (!happened_[t]) continue;
     const std::uint32_t process = processes.number(transaction(t).process);
     if (process == last.size()) {
@@ -245,14 +246,14 @@ void Dependencies::add_session_order() {
 // Orders a transaction before all that were called after it returned. Transactions that return
 // between the same two calls share an auxiliary node.
 void Dependencies::add_real_time() {
-  std::vector<std::uint32_t> returns;
-  for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
+  TransactionList returns;
+  for (const TransactionIndex t : history_.indexes()) {
     if (transaction(t).fate == Fate::committed) returns.push_back(t);
   }
-  sort_by(returns, [this](std::uint32_t each) { return transaction(each).returned; });
+  sort_by(returns, [this](TransactionIndex each) { return transaction(each).returned; });
   std::size_t next = 0;
   std::uint32_t now = none;
-  for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
+  for (const TransactionIndex t : history_.indexes()) {
     if (!happened_[t]) continue;
     const std::uint32_t called = transaction(t).called;
     if (next < returns.size() && transaction(returns[next]).returned < called) {
@@ -267,7 +268,7 @@ void Dependencies::add_real_time() {
   }
 }
 
-std::string Dependencies::reason(std::uint32_t a, std::uint32_t b, Dependency kind,
+std::string Dependencies::reason(TransactionIndex a, TransactionIndex b, Dependency kind,
                                  const Names& names) const {
   switch (kind) {
     case session_order:

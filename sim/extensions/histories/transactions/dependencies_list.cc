@@ -18,9 +18,9 @@ void Dependencies::measure_lists() {
 
 void Dependencies::find_paths() {
   std::vector<Word> longest(history_.keys.size(), nil);
-  for (std::uint32_t key = 0; key < longest.size(); ++key) longest[key] = history_.initially(key);
+  for (const KeyIndex key : history_.key_indexes()) longest[key] = history_.initially(key);
   paths_.resize(history_.keys.size());
-  for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
+  for (const TransactionIndex t : history_.indexes()) {
     if (transaction(t).fate != Fate::committed) continue;
     const MicroOp* const end = history_.end_of(transaction(t));
     for (const MicroOp* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
@@ -30,37 +30,37 @@ void Dependencies::find_paths() {
       paths_[micro->key].reader = t;
     }
   }
-  first_aborted_.assign(history_.keys.size(), none);
-  for (std::uint32_t key = 0; key < paths_.size(); ++key) {
+  first_aborted_.resize(history_.keys.size(), none);
+  for (const KeyIndex key : history_.key_indexes()) {
     Path& path = paths_[key];
     path.begin = static_cast<std::uint32_t>(path_list_.size());
     path.length = length_of(longest[key]);
     path_list_.resize(path_list_.size() + path.length);
-    path_write_.resize(path_list_.size(), none);
+    path_write_.resize(path_list_.size());
     const std::uint32_t initial = length_of(history_.initially(key));
     Word list = longest[key];
     for (std::uint32_t place = path.length; place > 0; --place) {
       const bool written = place > initial;
-      const std::uint32_t write = written ? find_write(key, history_.values.last(list)) : none;
+      const WriteIndex write = written ? find_write(key, history_.values.last(list)) : WriteIndex{};
       path_list_[path.begin + place - 1] = list;
       path_write_[path.begin + place - 1] = write;
-      if (write != none && aborted(write)) first_aborted_[key] = place - 1;
+      if (write.exists() && aborted(write)) first_aborted_[key] = place - 1;
       list = history_.values.parent(list);
     }
     for (std::uint32_t place = initial; place < path.length; ++place) {
-      const std::uint32_t write = path_write_[path.begin + place];
+      const WriteIndex write = path_write_[path.begin + place];
       const Word element = history_.values.last(path_list_[path.begin + place]);
       const std::string what = history_.values.say(element);
-      if (write == none) {
+      if (!write.exists()) {
         add(AnomalyKind::garbage_read, {path.reader},
             "T1 saw " + what + " in key " + history_.keys[key] + ", which nobody wrote");
       } else if (writes_[write].place != none && writes_[write].ambiguous) {
-        path_write_[path.begin + place] = none;  // it was appended several times
+        path_write_[path.begin + place] = {};  // it was appended several times
       } else if (writes_[write].place != none) {
         add(AnomalyKind::duplicate_elements, {path.reader},
             "T1 saw " + what + " in key " + history_.keys[key] + " twice, in places " +
                 std::to_string(writes_[write].place + 1) + " and " + std::to_string(place + 1));
-        path_write_[path.begin + place] = none;
+        path_write_[path.begin + place] = {};
       } else {
         writes_[write].place = place;
         writes_[write].observed = true;
@@ -71,7 +71,7 @@ void Dependencies::find_paths() {
 
 // The values that a transaction appended are in the list in the order of its appends.
 void Dependencies::check_order_of_own() {
-  for (std::uint32_t key = 0; key < by_key_.size(); ++key) {
+  for (const KeyIndex key : history_.key_indexes()) {
     for (std::size_t i = 1; i < by_key_[key].size(); ++i) {
       const Write& first = writes_[by_key_[key][i - 1]];
       const Write& second = writes_[by_key_[key][i]];
@@ -95,14 +95,14 @@ bool Dependencies::begins_as_key(const MicroOp& micro) const {
   return list == initial;
 }
 
-bool Dependencies::on_path(std::uint32_t key, Word list) const {
+bool Dependencies::on_path(KeyIndex key, Word list) const {
   const std::uint32_t length = length_of(list);
   return length == 0 ||
          (length <= paths_[key].length && path_list_[paths_[key].begin + length - 1] == list);
 }
 
 // Whether the list that was read of the key has the element of that write.
-bool Dependencies::holds(std::uint32_t key, Word list, std::uint32_t write) const {
+bool Dependencies::holds(KeyIndex key, Word list, WriteIndex write) const {
   if (on_path(key, list)) return writes_[write].place < length_of(list);
   const std::uint32_t initial = length_of(history_.initially(key));
   while (length_of(list) > initial && history_.values.last(list) != writes_[write].value) {
@@ -112,7 +112,7 @@ bool Dependencies::holds(std::uint32_t key, Word list, std::uint32_t write) cons
 }
 
 void Dependencies::walk_paths() {
-  for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
+  for (const TransactionIndex t : history_.indexes()) {
     if (transaction(t).fate != Fate::committed) continue;
     const MicroOp* const end = history_.end_of(transaction(t));
     for (const MicroOp* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
@@ -121,7 +121,7 @@ void Dependencies::walk_paths() {
   }
 }
 
-void Dependencies::check_list_read(std::uint32_t t, const MicroOp* micro) {
+void Dependencies::check_list_read(TransactionIndex t, const MicroOp* micro) {
   const Path& path = paths_[micro->key];
   if (!begins_as_key(*micro)) {
     return add(AnomalyKind::garbage_read, {t},
@@ -135,11 +135,11 @@ void Dependencies::check_list_read(std::uint32_t t, const MicroOp* micro) {
   const std::uint32_t length = length_of(micro->value);
   const std::uint32_t bad = first_aborted_[micro->key];
   if (bad < length) observe(t, path_write_[path.begin + bad], false);
-  const std::uint32_t last = path_write_[path.begin + length - 1];
-  if (last != none && !aborted(last)) observe(t, last, true);
+  const WriteIndex last = path_write_[path.begin + length - 1];
+  if (last.exists() && !aborted(last)) observe(t, last, true);
 }
 
-void Dependencies::check_fork(std::uint32_t t, const MicroOp* micro) {
+void Dependencies::check_fork(TransactionIndex t, const MicroOp* micro) {
   Path& path = paths_[micro->key];
   path.forked = true;
   const bool alone = path.reader == t;
@@ -152,8 +152,8 @@ void Dependencies::check_fork(std::uint32_t t, const MicroOp* micro) {
   for (Word list = micro->value; list != nil && !on_path(micro->key, list);
        list = history_.values.parent(list)) {
     const Word element = history_.values.last(list);
-    const std::uint32_t write = find_write(micro->key, element);
-    if (write == none) {
+    const WriteIndex write = find_write(micro->key, element);
+    if (!write.exists()) {
       add(AnomalyKind::garbage_read, {t},
           "T1 saw " + history_.values.say(element) + " in key " + history_.keys[micro->key] +
               ", which nobody wrote");
@@ -164,8 +164,8 @@ void Dependencies::check_fork(std::uint32_t t, const MicroOp* micro) {
   }
   sort_ascending(seen);
   const auto twice = std::adjacent_find(seen.begin(), seen.end(), [&](Word a, Word b) {
-    const std::uint32_t write = find_write(micro->key, a);
-    return a == b && (write == none || !writes_[write].ambiguous);
+    const WriteIndex write = find_write(micro->key, a);
+    return a == b && (!write.exists() || !writes_[write].ambiguous);
   });
   if (twice != seen.end()) {
     add(AnomalyKind::duplicate_elements, {t},
@@ -175,17 +175,17 @@ void Dependencies::check_fork(std::uint32_t t, const MicroOp* micro) {
 }
 
 // Returns the last write in the list that is unambiguous and not aborted.
-std::uint32_t Dependencies::last_usable(std::uint32_t key, Word list) const {
+Dependencies::WriteIndex Dependencies::last_usable(KeyIndex key, Word list) const {
   const Word initial = history_.initially(key);
   for (; list != nil && list != initial; list = history_.values.parent(list)) {
-    const std::uint32_t write = find_write(key, history_.values.last(list));
+    const WriteIndex write = find_write(key, history_.values.last(list));
     if (usable(write)) return write;
   }
-  return none;
+  return {};
 }
 
 // The place of the next write that is known to have taken effect.
-std::uint32_t Dependencies::next_on_path(std::uint32_t key, std::uint32_t place) const {
+std::uint32_t Dependencies::next_on_path(KeyIndex key, std::uint32_t place) const {
   const Path& path = paths_[key];
   while (place < path.length && !usable(path_write_[path.begin + place])) ++place;
   return place;
@@ -193,12 +193,12 @@ std::uint32_t Dependencies::next_on_path(std::uint32_t key, std::uint32_t place)
 
 // Returns the place of the next write after the list, skipping the transaction that wrote its last
 // element. An intermediate read has no anti-dependency on that writer.
-std::uint32_t Dependencies::next_of_others(std::uint32_t key, Word list) const {
+std::uint32_t Dependencies::next_of_others(KeyIndex key, Word list) const {
   const std::uint32_t length = length_of(list);
-  std::uint32_t last = none;
+  TransactionIndex last;
   if (length > 0) {
-    const std::uint32_t write = path_write_[paths_[key].begin + length - 1];
-    if (write != none) last = writes_[write].transaction;
+    const WriteIndex write = path_write_[paths_[key].begin + length - 1];
+    if (write.exists()) last = writes_[write].transaction;
   }
   std::uint32_t next = next_on_path(key, length);
   while (next < paths_[key].length && writer_at(key, next) == last) {
@@ -208,15 +208,15 @@ std::uint32_t Dependencies::next_of_others(std::uint32_t key, Word list) const {
 }
 
 void Dependencies::link_lists() {
-  std::vector<std::vector<std::uint32_t>> last_readers(paths_.size());
-  for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
+  ByIndex<KeyIndex, TransactionList> last_readers(paths_.size());
+  for (const TransactionIndex t : history_.indexes()) {
     if (transaction(t).fate != Fate::committed) continue;
     const MicroOp* const end = history_.end_of(transaction(t));
     for (const MicroOp* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
       if (micro->is_write || repeats(transaction(t), micro)) continue;
-      const std::uint32_t key = micro->key;
-      const std::uint32_t write = last_usable(key, micro->value);
-      if (write != none) link(writes_[write].transaction, t, wr);
+      const KeyIndex key = micro->key;
+      const WriteIndex write = last_usable(key, micro->value);
+      if (write.exists()) link(writes_[write].transaction, t, wr);
       if (!external(transaction(t), micro) || !on_path(key, micro->value)) continue;
       const std::uint32_t next = next_of_others(key, micro->value);
       if (next == paths_[key].length) {
@@ -226,33 +226,33 @@ void Dependencies::link_lists() {
       }
     }
   }
-  for (std::uint32_t key = 0; key < paths_.size(); ++key) {
-    std::uint32_t last = none;
+  for (const KeyIndex key : history_.key_indexes()) {
+    TransactionIndex last;
     for (std::uint32_t place = next_on_path(key, 0); place < paths_[key].length;
          place = next_on_path(key, place + 1)) {
-      if (last != none) link(last, writer_at(key, place), ww);
+      if (last.exists()) link(last, writer_at(key, place), ww);
       last = writer_at(key, place);
     }
     if (paths_[key].forked) continue;
     // A write that happened but was never read follows the longest list.
-    std::vector<std::uint32_t> unseen;
-    for (const std::uint32_t write : by_key_[key]) {
-      const std::uint32_t writer = writes_[write].transaction;
+    TransactionList unseen;
+    for (const WriteIndex write : by_key_[key]) {
+      const TransactionIndex writer = writes_[write].transaction;
       if (writes_[write].observed || !usable(write) || !happened_[writer]) continue;
       unseen.push_back(writer);
       const bool told = transaction(writer).fate == Fate::committed;
-      if (last != none) link(last, writer, told ? ww : ww_later);
+      if (last.exists()) link(last, writer, told ? ww : ww_later);
     }
     if (unseen.empty()) continue;
     link_all(last_readers[key], unseen);
     unseen.erase(std::unique(unseen.begin(), unseen.end()), unseen.end());
     if (unseen.size() < 2) continue;
     loose_.push_back({key, {}});
-    for (const std::uint32_t writer : unseen) loose_.back().writes.push_back({writer, {}});
+    for (const TransactionIndex writer : unseen) loose_.back().writes.push_back({writer, {}});
   }
 }
 
-void Dependencies::check_internal(std::uint32_t t) {
+void Dependencies::check_internal(TransactionIndex t) {
   const MicroOp* const begin = history_.begin_of(transaction(t));
   const MicroOp* const end = history_.end_of(transaction(t));
   for (const MicroOp* micro = begin; micro != end; ++micro) {
@@ -286,13 +286,13 @@ void Dependencies::check_internal(std::uint32_t t) {
   }
 }
 
-std::string Dependencies::list_reason(std::uint32_t a, std::uint32_t b, Dependency kind,
+std::string Dependencies::list_reason(TransactionIndex a, TransactionIndex b, Dependency kind,
                                       const Names& names) const {
   const Values& values = history_.values;
   const Transaction& first = transaction(a);
   const Transaction& second = transaction(b);
-  const auto key_name = [&](std::uint32_t key) { return "key " + history_.keys[key]; };
-  const auto next_is = [&](std::uint32_t key, std::uint32_t next, Word& element) {
+  const auto key_name = [&](KeyIndex key) { return "key " + history_.keys[key]; };
+  const auto next_is = [&](KeyIndex key, std::uint32_t next, Word& element) {
     if (next < paths_[key].length) {
       const Write& write = writes_[path_write_[paths_[key].begin + next]];
       element = write.value;
@@ -301,8 +301,8 @@ std::string Dependencies::list_reason(std::uint32_t a, std::uint32_t b, Dependen
     for (const MicroOp* micro = history_.begin_of(second); micro != history_.end_of(second);
          ++micro) {
       if (!micro->is_write || micro->key != key) continue;
-      const std::uint32_t write = find_write(key, micro->value);
-      if (write == none || writes_[write].observed) continue;
+      const WriteIndex write = find_write(key, micro->value);
+      if (!write.exists() || writes_[write].observed) continue;
       element = micro->value;
       return true;
     }
@@ -312,8 +312,8 @@ std::string Dependencies::list_reason(std::uint32_t a, std::uint32_t b, Dependen
     for (const MicroOp* micro = history_.begin_of(second); micro != history_.end_of(second);
          ++micro) {
       if (micro->is_write || micro->value == nil || repeats(second, micro)) continue;
-      const std::uint32_t write = last_usable(micro->key, micro->value);
-      if (write == none || writes_[write].transaction != a) continue;
+      const WriteIndex write = last_usable(micro->key, micro->value);
+      if (!write.exists() || writes_[write].transaction != a) continue;
       return names.it + " appended " + values.say(writes_[write].value) + " to " +
              key_name(micro->key) + ", which " + names.other + " read as " +
              values.say(micro->value);
@@ -329,8 +329,8 @@ std::string Dependencies::list_reason(std::uint32_t a, std::uint32_t b, Dependen
       return names.it + " read " + key_name(micro->key) + " as " + values.say(micro->value) +
              ", without the " + values.say(element) + " that " + names.other + " appended";
     }
-    const std::uint32_t write = find_write(micro->key, micro->value);
-    if (write == none || writes_[write].place == none) continue;
+    const WriteIndex write = find_write(micro->key, micro->value);
+    if (!write.exists() || writes_[write].place == none) continue;
     if (!next_is(micro->key, next_on_path(micro->key, writes_[write].place + 1), element)) continue;
     return names.it + " appended " + values.say(micro->value) + " to " + key_name(micro->key) +
            " before " + names.other + " appended " + values.say(element);

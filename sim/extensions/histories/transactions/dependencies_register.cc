@@ -9,14 +9,15 @@
 namespace ballast::history {
 
 void Dependencies::check_register_reads() {
-  for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
+  for (const TransactionIndex t : history_.indexes()) {
     if (transaction(t).fate != Fate::committed) continue;
     const MicroOp* const end = history_.end_of(transaction(t));
     for (const MicroOp* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
       const Word initial = history_.initially(micro->key);
       if (micro->is_write || micro->value == initial) continue;
-      const std::uint32_t write = micro->value == nil ? none : find_write(micro->key, micro->value);
-      if (write != none) {
+      const WriteIndex write =
+          micro->value == nil ? WriteIndex{} : find_write(micro->key, micro->value);
+      if (write.exists()) {
         observe(t, write, true);
         continue;
       }
@@ -35,8 +36,8 @@ void Dependencies::link_registers() {
   // the key.
   const std::size_t versions = writes_.size() + history_.keys.size();
   Readers readers(versions);
-  std::vector<std::vector<std::uint32_t>> successors(versions);
-  for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
+  std::vector<TransactionList> successors(versions);
+  for (const TransactionIndex t : history_.indexes()) {
     if (transaction(t).fate != Fate::committed) continue;
     const MicroOp* const end = history_.end_of(transaction(t));
     for (const MicroOp* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
@@ -45,11 +46,11 @@ void Dependencies::link_registers() {
       std::size_t version = writes_.size() + micro->key;
       const bool is_initial = micro->value == history_.initially(micro->key);
       if (!is_initial) {
-        const std::uint32_t write = find_write(micro->key, micro->value);
+        const WriteIndex write = find_write(micro->key, micro->value);
         if (!usable(write)) continue;
         version = write;
         link(writes_[write].transaction, t, wr);
-      } else if (micro->value != nil && find_write(micro->key, micro->value) != none) {
+      } else if (micro->value != nil && find_write(micro->key, micro->value).exists()) {
         continue;  // ambiguous: the initial value was also written
       }
       if (!is_first) continue;
@@ -57,16 +58,16 @@ void Dependencies::link_registers() {
       if (!is_initial && writes_key(transaction(t), micro->key)) successors[version].push_back(t);
     }
   }
-  for (std::uint32_t key = 0; key < by_key_.size(); ++key) {
-    const std::vector<std::uint32_t> written = versions_of(key);
-    for (const std::uint32_t write : written) {
+  for (const KeyIndex key : history_.key_indexes()) {
+    const std::vector<WriteIndex> written = versions_of(key);
+    for (const WriteIndex write : written) {
       successors[writes_.size() + key].push_back(writes_[write].transaction);
     }
     if (written.size() < 2) continue;
     link_by_session(written, readers);
     link_by_time(written, readers);
     loose_.push_back({key, {}});
-    for (const std::uint32_t write : written) {
+    for (const WriteIndex write : written) {
       loose_.back().writes.push_back({writes_[write].transaction, readers[write]});
     }
   }
@@ -74,16 +75,16 @@ void Dependencies::link_registers() {
     if (readers[version].empty() || successors[version].empty()) continue;
     // The writer of the version may have written it again: a read of the first is intermediate.
     if (version < writes_.size()) {
-      std::erase(successors[version], writes_[version].transaction);
+      std::erase(successors[version], writes_[WriteIndex(version)].transaction);
     }
     link_all(readers[version], successors[version]);
   }
 }
 
 // The final write of each transaction to the key, in call order.
-std::vector<std::uint32_t> Dependencies::versions_of(std::uint32_t key) const {
-  std::vector<std::uint32_t> versions;
-  for (const std::uint32_t write : by_key_[key]) {
+std::vector<Dependencies::WriteIndex> Dependencies::versions_of(KeyIndex key) const {
+  std::vector<WriteIndex> versions;
+  for (const WriteIndex write : by_key_[key]) {
     const bool there = happened_[writes_[write].transaction] && !aborted(write);
     if (there && writes_[write].final) versions.push_back(write);
   }
@@ -91,15 +92,16 @@ std::vector<std::uint32_t> Dependencies::versions_of(std::uint32_t key) const {
 }
 
 // A reader of a version comes before the next write of the session that wrote it.
-void Dependencies::link_by_session(const std::vector<std::uint32_t>& versions,
+void Dependencies::link_by_session(const std::vector<WriteIndex>& versions,
                                    const Readers& readers) {
   WordTable processes;
-  std::vector<std::uint32_t> last;  // version, by process
-  for (const std::uint32_t write : versions) {
-    const std::uint32_t writer = writes_[write].transaction;
+  std::vector<WriteIndex> last;  // version, by process
+  for (const WriteIndex write : versions) {
+    const TransactionIndex writer = writes_[write].transaction;
     const std::uint32_t process = processes.number(transaction(writer).process);
     if (process < last.size()) {
-      for (const std::uint32_t reader : readers[last[process]]) link(reader, writer, rw_in_session);
+      for (const TransactionIndex reader : readers[last[process]])
+        link(reader, writer, rw_in_session);
       last[process] = write;
     } else {
       last.push_back(write);
@@ -109,8 +111,7 @@ void Dependencies::link_by_session(const std::vector<std::uint32_t>& versions,
 
 // A reader of a version comes before all writes of transactions that were called after the writer
 // of the version had returned: through a node for these and all later ones.
-void Dependencies::link_by_time(const std::vector<std::uint32_t>& versions,
-                                const Readers& readers) {
+void Dependencies::link_by_time(const std::vector<WriteIndex>& versions, const Readers& readers) {
   const auto called = [&](std::size_t i) {
     return transaction(writes_[versions[i]].transaction).called;
   };
@@ -121,14 +122,14 @@ void Dependencies::link_by_time(const std::vector<std::uint32_t>& versions,
     if (i < versions.size()) graph_.add(nodes[i - 1], nodes[i], OrderGraph::pass);
   }
   std::size_t next = 0;
-  std::vector<std::uint32_t> by_return = versions;
+  std::vector<WriteIndex> by_return = versions;
   sort_by(by_return,
-          [this](std::uint32_t each) { return transaction(writes_[each].transaction).returned; });
-  for (const std::uint32_t write : by_return) {
+          [this](WriteIndex each) { return transaction(writes_[each].transaction).returned; });
+  for (const WriteIndex write : by_return) {
     const std::uint32_t returned = transaction(writes_[write].transaction).returned;
     while (next < versions.size() && called(next) < returned) ++next;
     if (next == versions.size()) break;
-    for (const std::uint32_t reader : readers[write]) {
+    for (const TransactionIndex reader : readers[write]) {
       // A transaction does not come before itself: if it is one of the later ones, it is linked
       // with the first two.
       const bool among = transaction(reader).called > returned &&
@@ -141,19 +142,19 @@ void Dependencies::link_by_time(const std::vector<std::uint32_t>& versions,
   }
 }
 
-bool Dependencies::is_replaced_later(std::uint32_t write, std::uint32_t by, Dependency kind) const {
+bool Dependencies::is_replaced_later(WriteIndex write, TransactionIndex by, Dependency kind) const {
   const Transaction& first = transaction(writes_[write].transaction);
   const Transaction& second = transaction(by);
   return kind == rw_in_time ? first.returned < second.called
                             : first.process == second.process && first.called < second.called;
 }
 
-std::string Dependencies::register_reason(std::uint32_t a, std::uint32_t b, Dependency kind,
+std::string Dependencies::register_reason(TransactionIndex a, TransactionIndex b, Dependency kind,
                                           const Names& names) const {
   const Values& values = history_.values;
   const Transaction& first = transaction(a);
   const Transaction& second = transaction(b);
-  const auto read_of = [&](const Transaction& t, std::uint32_t key) {
+  const auto read_of = [&](const Transaction& t, KeyIndex key) {
     for (const MicroOp* micro = history_.begin_of(t); micro != history_.end_of(t); ++micro) {
       if (micro->key == key) return micro->is_write ? nullptr : micro;
     }
@@ -165,9 +166,9 @@ std::string Dependencies::register_reason(std::uint32_t a, std::uint32_t b, Depe
     if (micro->is_write || repeats(reader, micro)) continue;
     const std::string name = "key " + history_.keys[micro->key];
     const bool is_initial = micro->value == history_.initially(micro->key);
-    const std::uint32_t write = is_initial ? none : find_write(micro->key, micro->value);
+    const WriteIndex write = is_initial ? WriteIndex{} : find_write(micro->key, micro->value);
     if (kind == wr) {
-      if (write == none || writes_[write].transaction != a) continue;
+      if (!write.exists() || writes_[write].transaction != a) continue;
       return names.it + " wrote " + values.say(micro->value) + " to " + name + ", which " +
              names.other + " read";
     }
@@ -177,7 +178,7 @@ std::string Dependencies::register_reason(std::uint32_t a, std::uint32_t b, Depe
       const bool replaces =
           other != nullptr && second.fate == Fate::committed && other->value == micro->value;
       if (!replaces) continue;
-    } else if (kind != rw && (write == none || !is_replaced_later(write, b, kind))) {
+    } else if (kind != rw && (!write.exists() || !is_replaced_later(write, b, kind))) {
       continue;
     }
     const std::string read = names.it + " read " + name + " as " + values.say(micro->value);

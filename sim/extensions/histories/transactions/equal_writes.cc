@@ -1,166 +1,177 @@
 #include "sim/extensions/histories/transactions/equal_writes.h"
 
 #include <algorithm>
+#include <set>
+
+#include "sim/base/assert.h"
 
 namespace ballast::history {
 
 EqualWrites::EqualWrites(const TransactionHistory& history, TransactionModel model)
     : history_(history), model_(model), values_(history.values) {
-  constexpr std::size_t max_copied = 4'000'000;  // micro-operations of all ways
-  constexpr std::size_t max_tried = 4096;
-  max_ways_ = std::clamp<std::size_t>(max_copied / (history.micro_ops.size() + 1), 1, max_tried);
-  find_writes();
+  find_equal_writes();
+  name_writes();
   if (is_list()) {
-    open_lists();
+    find_ambiguous_elements();
   } else {
-    for (std::uint32_t t = 0; t < history.transactions.size(); ++t) open_registers(t);
+    for (const TransactionIndex each : history.indexes()) find_ambiguous_reads_of(each);
   }
+  // Each assignment costs a copy of the history, and a whole check of it.
+  constexpr std::size_t max_copied_micro_ops = 4'000'000;
+  constexpr std::size_t max_assignments = 4096;
+  const std::size_t limit = std::clamp<std::size_t>(
+      max_copied_micro_ops / (history.micro_ops.size() + 1), 1, max_assignments);
   std::vector<Word> chosen;
-  find_ways(chosen);
-  if (ways_.size() > max_ways_) ways_.clear();
+  find_assignments(chosen, limit);
+  // A violation must hold under every assignment, so some of them prove nothing.
+  if (assignments_.size() > limit) assignments_.clear();
 }
 
-void EqualWrites::find_writes() {
-  for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
+// A register's initial value counts like a write of that value.
+void EqualWrites::find_equal_writes() {
+  for (const TransactionIndex t : history_.indexes()) {
     const Transaction& transaction = history_.transactions[t];
-    for (std::uint32_t i = transaction.first; i < transaction.first + transaction.count; ++i) {
+    for (const MicroIndex i : history_.micro_indexes(transaction)) {
       const MicroOp& micro = history_.micro_ops[i];
-      taken_.insert(micro.value);
       if (!micro.is_write) continue;
-      const bool last =
+      const bool is_last =
           std::none_of(&micro + 1, history_.end_of(transaction),
                        [&](const MicroOp& m) { return m.is_write && m.key == micro.key; });
-      writes_[{micro.key, micro.value}].push_back({t, i, nil, last});
+      equal_writes_[{micro.key, micro.value}].push_back({t, i, nil, is_last});
     }
   }
-  std::erase_if(writes_, [this](const auto& each) {
+  std::erase_if(equal_writes_, [this](const auto& each) {
     const auto& [value, writes] = each;
-    const bool was_there = !is_list() && history_.initially(value.first) == value.second;
-    return writes.size() == 1 && !was_there;
+    const bool is_initial = !is_list() && history_.initially(value.first) == value.second;
+    return writes.size() == 1 && !is_initial;
   });
-  for (auto& [value, writes] : writes_) {
+}
+
+// Users read these names in the report. Primes keep one apart from all other values.
+void EqualWrites::name_writes() {
+  std::set<Word> taken;
+  for (const MicroOp& micro : history_.micro_ops) taken.insert(micro.value);
+  for (auto& [value, writes] : equal_writes_) {
     for (Write& write : writes) {
-      write.name =
-          name_for(history_.micro_ops[write.micro], history_.transactions[write.transaction]);
+      const Transaction& writer = history_.transactions[write.transaction];
+      std::string name = values_.plain(value.second) + " of ";
+      name += writer.line > 0 ? "line " + std::to_string(writer.line)
+                              : say_process(writer.process, history_.values);
+      write.name = values_.text(name);
+      while (!taken.insert(write.name).second) write.name = values_.text(name += "'");
     }
   }
 }
 
-Word EqualWrites::name_for(const MicroOp& micro, const Transaction& transaction) {
-  std::string name = values_.plain(micro.value) + " of ";
-  name += transaction.line > 0 ? "line " + std::to_string(transaction.line)
-                               : say_process(transaction.process, history_.values);
-  Word word = values_.text(name);
-  while (!taken_.insert(word).second) word = values_.text(name += "'");
-  return word;
-}
-
-// Prefers legal sources of a read. Falls back to aborted or intermediate writes, and last to the
-// reader's own writes.
-std::vector<Word> EqualWrites::candidates_for(const Value& value, std::uint32_t reader) const {
-  std::vector<Word> good;
-  std::vector<Word> bad;
+// A read of an aborted or an intermediate write is an anomaly by itself, and so is a read of the
+// reader's own later write. Those are candidates only if there is no better one. For example, if T1
+// has aborted in the header's example, T3 has seen T2: nobody may claim the anomaly G1a there.
+std::vector<Word> EqualWrites::candidates_for(const KeyAndValue& value,
+                                              TransactionIndex reader) const {
+  std::vector<Word> legal;
+  std::vector<Word> uncommitted;
   std::vector<Word> own;
-  if (!is_list() && history_.initially(value.first) == value.second) good.push_back(value.second);
-  for (const Write& write : writes_.at(value)) {
-    const bool aborted = history_.transactions[write.transaction].fate == Fate::aborted;
-    const bool is_good = !aborted && (write.last || is_list());
-    (write.transaction == reader ? own : is_good ? good : bad).push_back(write.name);
+  if (!is_list() && history_.initially(value.first) == value.second) legal.push_back(value.second);
+  for (const Write& write : equal_writes_.at(value)) {
+    const bool is_aborted = history_.transactions[write.transaction].fate == Fate::aborted;
+    const bool is_legal = !is_aborted && (write.is_last || is_list());
+    (write.transaction == reader ? own : is_legal ? legal : uncommitted).push_back(write.name);
   }
-  return !good.empty() ? good : !bad.empty() ? bad : own;
+  return !legal.empty() ? legal : !uncommitted.empty() ? uncommitted : own;
 }
 
-void EqualWrites::open_registers(std::uint32_t reader) {
+// A read that repeats the value of its transaction's previous access to the key is no new choice.
+// After `write x 5` it has seen that write, and after `read x 5` it has seen what that read has.
+void EqualWrites::find_ambiguous_reads_of(TransactionIndex reader) {
   const Transaction& transaction = history_.transactions[reader];
   if (transaction.fate != Fate::committed) return;
-  const std::size_t before = open_.size();
-  for (std::uint32_t i = transaction.first; i < transaction.first + transaction.count; ++i) {
+  const auto first_own = std::ssize(ambiguities_);
+  std::map<KeyIndex, MicroIndex> last_access;
+  for (const MicroIndex i : history_.micro_indexes(transaction)) {
     const MicroOp& read = history_.micro_ops[i];
-    const Value value{read.key, read.value};
-    if (read.is_write || !writes_.contains(value)) continue;
-    // The transaction itself may have read or written it just before.
-    std::uint32_t last = i;
-    while (last > transaction.first && history_.micro_ops[last - 1].key != read.key) --last;
-    const bool knows = last > transaction.first && history_.micro_ops[last - 1].value == read.value;
-    if (knows && history_.micro_ops[last - 1].is_write) {
-      const std::vector<Write>& writes = writes_.at(value);
-      const auto own = std::find_if(writes.begin(), writes.end(),
-                                    [&](const Write& write) { return write.micro == last - 1; });
-      open_.push_back({value, {own->name}, {i}, 0});
-      continue;
-    }
-    const auto same = std::find_if(open_.begin() + static_cast<std::ptrdiff_t>(before), open_.end(),
-                                   [&](const Open& open) { return open.reads.back() == last - 1; });
-    if (knows && same != open_.end()) {
-      same->reads.push_back(i);
+    const MicroIndex previous = std::exchange(last_access[read.key], i);
+    const KeyAndValue value{read.key, read.value};
+    if (read.is_write || !equal_writes_.contains(value)) continue;
+    if (!previous.exists() || history_.micro_ops[previous].value != read.value) {
+      ambiguities_.push_back({value, candidates_for(value, reader), {i}});
+    } else if (history_.micro_ops[previous].is_write) {
+      const auto own = std::ranges::find(equal_writes_.at(value), previous, &Write::micro);
+      ambiguities_.push_back({value, {own->name}, {i}});
     } else {
-      open_.push_back({value, candidates_for(value, reader), {i}, 0});
+      const auto same =
+          std::find_if(ambiguities_.begin() + first_own, ambiguities_.end(),
+                       [&](const Ambiguity& each) { return each.reads.back() == previous; });
+      SIM_ASSERT(same != ambiguities_.end(), "the previous read of this value was ambiguous too");
+      same->reads.push_back(i);
     }
   }
 }
 
-void EqualWrites::open_lists() {
+// All reads of a list are prefixes of the longest, so its elements are the only choices.
+void EqualWrites::find_ambiguous_elements() {
   for (const Transaction& transaction : history_.transactions) {
     if (transaction.fate != Fate::committed) continue;
-    for (const MicroOp* m = history_.begin_of(transaction); m != history_.end_of(transaction);
-         ++m) {
-      if (m->is_write) continue;
-      std::vector<Word> read = history_.values.elements(m->value);
-      std::vector<Word>& longest = lists_[m->key];
+    for (const MicroIndex i : history_.micro_indexes(transaction)) {
+      const MicroOp& micro = history_.micro_ops[i];
+      if (micro.is_write) continue;
+      std::vector<Word> read = history_.values.elements(micro.value);
+      std::vector<Word>& longest = longest_lists_[micro.key];
       if (read.size() > longest.size()) longest = std::move(read);
     }
   }
-  for (const auto& [key, list] : lists_) {
+  for (const auto& [key, list] : longest_lists_) {
     const std::size_t initial = history_.values.elements(history_.initially(key)).size();
     for (std::size_t place = initial; place < list.size(); ++place) {
-      const Value value{key, list[place]};
-      if (!writes_.contains(value)) continue;
-      const auto nobody = static_cast<std::uint32_t>(history_.transactions.size());
-      open_.push_back({value, candidates_for(value, nobody), {}, place});
+      const KeyAndValue value{key, list[place]};
+      if (equal_writes_.contains(value))
+        ambiguities_.push_back({value, candidates_for(value, /*reader=*/{}), {}, place});
     }
   }
 }
 
-// An element of a list is there once for each time that it was appended.
-void EqualWrites::find_ways(std::vector<Word>& chosen) {
-  if (ways_.size() > max_ways_) return;
-  if (chosen.size() == open_.size()) return ways_.push_back(chosen);
-  const std::vector<Word>& candidates = open_[chosen.size()].candidates;
-  bool any = false;
+// Extends the choices in every way, until there are more assignments than the limit. Each append
+// puts one element into its list, so it is chosen at most once. If a list has an element more often
+// than it was appended, as [5 5 5] after two appends, a name repeats, and the check reports the
+// duplicate.
+void EqualWrites::find_assignments(std::vector<Word>& chosen, std::size_t limit) {
+  if (assignments_.size() > limit) return;
+  if (chosen.size() == ambiguities_.size()) return assignments_.push_back(chosen);
+  const std::vector<Word>& all = ambiguities_[chosen.size()].candidates;
+  SIM_ASSERT(!all.empty(), "an ambiguous value has a write");
+  std::vector<Word> candidates = all;
+  if (is_list())
+    std::erase_if(candidates, [&](Word each) { return std::ranges::count(chosen, each) > 0; });
+  if (candidates.empty()) candidates = {all.front()};
   for (const Word candidate : candidates) {
-    const bool used =
-        is_list() && std::find(chosen.begin(), chosen.end(), candidate) != chosen.end();
-    if (used) continue;
-    any = true;
     chosen.push_back(candidate);
-    find_ways(chosen);
+    find_assignments(chosen, limit);
     chosen.pop_back();
   }
-  if (any) return;
-  chosen.push_back(candidates.front());
-  find_ways(chosen);
-  chosen.pop_back();
 }
 
-TransactionHistory EqualWrites::told_apart(std::size_t way) const {
+TransactionHistory EqualWrites::told_apart(std::size_t assignment) const {
   TransactionHistory history = history_;
   history.values = values_;
-  for (const auto& [value, writes] : writes_) {
+  for (const auto& [value, writes] : equal_writes_) {
     for (const Write& write : writes) history.micro_ops[write.micro].value = write.name;
   }
-  std::map<std::uint32_t, std::vector<Word>> lists = lists_;
-  for (std::size_t i = 0; i < open_.size(); ++i) {
-    for (const std::uint32_t read : open_[i].reads) history.micro_ops[read].value = ways_[way][i];
-    if (is_list()) lists[open_[i].value.first][open_[i].place] = ways_[way][i];
+  std::map<KeyIndex, std::vector<Word>> lists = longest_lists_;
+  for (std::size_t i = 0; i < ambiguities_.size(); ++i) {
+    const Ambiguity& ambiguity = ambiguities_[i];
+    const Word name = assignments_[assignment][i];
+    for (const MicroIndex read : ambiguity.reads) history.micro_ops[read].value = name;
+    if (is_list()) lists[ambiguity.value.first][ambiguity.place] = name;
   }
+  // Each read of a list becomes the prefix of the same length of the renamed list.
   for (const auto& [key, list] : lists) {
-    std::vector<Word> beginnings{nil};
-    for (const Word element : list) {
-      beginnings.push_back(history.values.extended(beginnings.back(), element));
-    }
+    std::vector<Word> prefixes{nil};
+    for (const Word element : list)
+      prefixes.push_back(history.values.extended(prefixes.back(), element));
     for (MicroOp& micro : history.micro_ops) {
       if (micro.is_write || micro.key != key) continue;
-      micro.value = beginnings[history_.values.elements(micro.value).size()];
+      const std::size_t length = history_.values.elements(micro.value).size();
+      SIM_ASSERT(length < prefixes.size(), "no read is longer than the longest");
+      micro.value = prefixes[length];
     }
   }
   return history;

@@ -1,10 +1,16 @@
-// Handles equal writes to one key, where a read does not identify its source. If there are few ways
-// to assign reads to writes, the checker tries each.
+// Handles equal writes to one key, where a read does not show which of them it saw.
+//
+// The inference of dependencies needs each read to name its write. Here T3 may have seen either:
+//
+//   T1: write x 5        T2: write x 5        T3: read x 5
+//
+// So each such write gets a value of its own, such as "5 of line 2", and each read gets one of
+// those values. A choice for all reads is an assignment; the example has two. The history keeps an
+// isolation level if it does so under some assignment, and breaks it only if it does so under all.
 #pragma once
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -17,45 +23,42 @@ class EqualWrites {
   // REQUIRES the history to outlive this object, and each list read to be a prefix of the longest.
   EqualWrites(const TransactionHistory& history, TransactionModel model);
 
-  // The number of assignments, or 0 if there are too many.
-  std::size_t ways() const { return ways_.size(); }
-  // Returns the history under one assignment. Each equal write gets a unique value, such as "1 of
-  // line 5".
-  TransactionHistory told_apart(std::size_t way) const;
+  // Returns 0 if there are too many to try.
+  std::size_t assignments() const { return assignments_.size(); }
+  // Returns the history under one assignment, counted from 0.
+  TransactionHistory told_apart(std::size_t assignment) const;
 
  private:
-  using Value = std::pair<std::uint32_t, Word>;  // of a key
+  using KeyAndValue = std::pair<KeyIndex, Word>;
   struct Write {
-    std::uint32_t transaction = 0;
-    std::uint32_t micro = 0;
-    Word name = nil;
-    bool last = true;  // of its transaction to the key
+    TransactionIndex transaction;
+    MicroIndex micro;
+    Word name = nil;      // This value takes the place of the written one.
+    bool is_last = true;  // Its transaction does not write the key again.
   };
-  // A value that was read and has several possible sources.
-  struct Open {
-    Value value;
-    std::vector<Word> candidates;      // names
-    std::vector<std::uint32_t> reads;  // of a register: micro-operations
-    std::size_t place = 0;             // in a list
+  // A value that was read, and whose write must be chosen.
+  struct Ambiguity {
+    KeyAndValue value;
+    std::vector<Word> candidates;   // These are names of writes, or the initial value.
+    std::vector<MicroIndex> reads;  // For a register, all these must have seen the same write.
+    std::size_t place = 0;          // For a list, this is the position of the element.
   };
 
   bool is_list() const { return model_ == TransactionModel::list_append; }
-  void find_writes();
-  Word name_for(const MicroOp& micro, const Transaction& transaction);
-  std::vector<Word> candidates_for(const Value& value, std::uint32_t reader) const;
-  void open_registers(std::uint32_t reader);
-  void open_lists();
-  void find_ways(std::vector<Word>& chosen);
+  void find_equal_writes();
+  void name_writes();
+  std::vector<Word> candidates_for(const KeyAndValue& value, TransactionIndex reader) const;
+  void find_ambiguous_reads_of(TransactionIndex reader);
+  void find_ambiguous_elements();
+  void find_assignments(std::vector<Word>& chosen, std::size_t limit);
 
   const TransactionHistory& history_;
   TransactionModel model_;
-  Values values_;                               // with the names
-  std::map<Value, std::vector<Write>> writes_;  // where there are several
-  std::set<Word> taken_;
-  std::vector<Open> open_;
-  std::map<std::uint32_t, std::vector<Word>> lists_;  // the longest, by key
-  std::size_t max_ways_ = 0;
-  std::vector<std::vector<Word>> ways_;  // a candidate for each entry of open_
+  Values values_;  // These are the history's values, and the names.
+  std::map<KeyAndValue, std::vector<Write>> equal_writes_;
+  std::map<KeyIndex, std::vector<Word>> longest_lists_;
+  std::vector<Ambiguity> ambiguities_;
+  std::vector<std::vector<Word>> assignments_;  // Each has a candidate for each ambiguity.
 };
 
 }  // namespace ballast::history

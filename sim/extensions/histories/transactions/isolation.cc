@@ -148,13 +148,13 @@ class CycleSearch {
     anomaly.kind = kind;
     anomaly.extra = what;
     for (std::size_t i = 0; i < arcs.size(); ++i) {
-      anomaly.transactions.push_back(arcs[i].from);
+      anomaly.transactions.emplace_back(arcs[i].from);
       anomaly.orders.emplace_back(names[arcs[i].kind]);
       const Dependencies::Names both{"T" + std::to_string(i + 1),
                                      "T" + std::to_string((i + 1) % arcs.size() + 1)};
       const auto why = [&](const Dependencies::Names& called) {
-        return dependencies_.reason(arcs[i].from, arcs[i].to, static_cast<Dependency>(arcs[i].kind),
-                                    called);
+        return dependencies_.reason(TransactionIndex(arcs[i].from), TransactionIndex(arcs[i].to),
+                                    static_cast<Dependency>(arcs[i].kind), called);
       };
       anomaly.reasons.push_back(both.it + " < " + both.other + " (" + anomaly.orders.back() +
                                 "): " + why({}));

@@ -70,10 +70,10 @@ enum class ExtraOrder : std::uint8_t { nothing, process, realtime };
 struct Anomaly {
   AnomalyKind kind = AnomalyKind::internal;
   ExtraOrder extra = ExtraOrder::nothing;
-  std::vector<std::uint32_t> transactions;  // T1, T2, ...
-  std::vector<std::string> reasons;         // of a cycle: why each comes before the next
-  std::vector<std::string> orders;          // of a cycle: "ww", "wr", "rw", "process", "realtime"
-  std::string sentence;                     // all reasons in one sentence
+  TransactionList transactions;      // T1, T2, ...
+  std::vector<std::string> reasons;  // of a cycle: why each comes before the next
+  std::vector<std::string> orders;   // of a cycle: "ww", "wr", "rw", "process", "realtime"
+  std::string sentence;              // all reasons in one sentence
 };
 // "G1c-realtime"
 std::string to_text(AnomalyKind kind, ExtraOrder extra);

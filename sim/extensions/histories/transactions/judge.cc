@@ -106,7 +106,7 @@ class Judge {
     if (!is_register() && !snapshots) return Holds::yes;
     if (is_register() && is_serial_in(extra)) return Holds::yes;
     const OrderRules rules{snapshots, extra};
-    const std::vector<std::uint32_t> members = is_register() ? all_members() : in_cycles(extra);
+    const TransactionList members = is_register() ? all_members() : in_cycles(extra);
     std::uint64_t budget = budget_;
     const Holds found = WriteOrders(history_, dependencies_, rules, members).exists(budget);
     if (found == Holds::no) {
@@ -116,35 +116,33 @@ class Judge {
     return found;
   }
 
-  std::vector<std::uint32_t> all_members() const {
-    std::vector<std::uint32_t> members;
-    for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
+  TransactionList all_members() const {
+    TransactionList members;
+    for (const TransactionIndex t : history_.indexes()) {
       if (dependencies_.happened(t)) members.push_back(t);
     }
     return members;
   }
   // Returns the transactions of components that hold two unobserved writes to one key. Writes in
   // different components can follow any topological order.
-  std::vector<std::uint32_t> in_cycles(ExtraOrder extra) const {
+  TransactionList in_cycles(ExtraOrder extra) const {
     OrderGraph::Kinds kinds = OrderGraph::set_of(ww) | OrderGraph::set_of(wr) |
                               OrderGraph::set_of(rw) | OrderGraph::set_of(ww_later);
     if (extra != ExtraOrder::nothing) kinds |= OrderGraph::set_of(session_order);
     if (extra == ExtraOrder::realtime) kinds |= OrderGraph::set_of(real_time);
     const OrderGraph::Components cycles = dependencies_.graph().components(kinds);
-    std::vector<std::uint32_t> of_key(cycles.count, 0);
+    std::vector<KeyIndex> of_key(cycles.count);
     std::vector<bool> matters(cycles.count, false);
-    std::uint32_t key = 0;
     for (const LooseWrites& loose : dependencies_.loose_writes()) {
-      ++key;
       for (const LooseWrites::Write& write : loose.writes) {
         const std::uint32_t cycle = cycles.of[write.transaction];
         if (cycle == OrderGraph::none) continue;
-        matters[cycle] = matters[cycle] || of_key[cycle] == key;
-        of_key[cycle] = key;
+        matters[cycle] = matters[cycle] || of_key[cycle] == loose.key;
+        of_key[cycle] = loose.key;
       }
     }
-    std::vector<std::uint32_t> members;
-    for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
+    TransactionList members;
+    for (const TransactionIndex t : history_.indexes()) {
       if (cycles.of[t] != OrderGraph::none && matters[cycles.of[t]]) members.push_back(t);
     }
     return members;
@@ -196,7 +194,7 @@ TransactionVerdict judge_transactions(const TransactionHistory& history, Transac
   // Any assignment of reads to equal writes may be the real one, so a level is refuted only if all
   // assignments refute it. Report the most favourable assignment.
   const EqualWrites equal(history, model);
-  if (equal.ways() == 0) return verdict;
+  if (equal.assignments() == 0) return verdict;
   const auto is_better = [](const TransactionVerdict& a, const TransactionVerdict& b) {
     const auto rank = [](Holds answer) {
       return answer == Holds::yes ? 0 : answer == Holds::unknown ? 1 : 2;
@@ -205,20 +203,21 @@ TransactionVerdict judge_transactions(const TransactionHistory& history, Transac
            std::pair(rank(b.answer), b.refuted.size());
   };
   std::vector<std::size_t> refuted(enumerators(Isolation{}).size(), 0);
-  for (std::size_t way = 0; way < equal.ways(); ++way) {
+  for (std::size_t way = 0; way < equal.assignments(); ++way) {
     const TransactionHistory told_apart = equal.told_apart(way);
-    TransactionVerdict one = Judge(told_apart, model, wanted, max_work / equal.ways()).run();
+    TransactionVerdict one = Judge(told_apart, model, wanted, max_work / equal.assignments()).run();
     for (const Isolation each : one.refuted) ++refuted[static_cast<std::size_t>(each)];
     if (way == 0 || is_better(one, verdict)) verdict = std::move(one);
   }
-  if (verdict.answer == Holds::no && equal.ways() > 1) {
+  if (verdict.answer == Holds::no && equal.assignments() > 1) {
     verdict.anomalies.front().reasons.emplace_back(
         "whichever of the equal writes each read saw, there is a contradiction");
   }
   std::vector<Isolation> left;
   verdict.refuted.clear();
   for (std::size_t i = 0; i < refuted.size(); ++i) {
-    (refuted[i] == equal.ways() ? verdict.refuted : left).push_back(static_cast<Isolation>(i));
+    (refuted[i] == equal.assignments() ? verdict.refuted : left)
+        .push_back(static_cast<Isolation>(i));
   }
   verdict.strongest = strongest_of(left, wanted);
   return verdict;

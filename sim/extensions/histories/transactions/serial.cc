@@ -13,7 +13,7 @@ class Store {
  public:
   Store(const TransactionHistory& history, TransactionModel model)
       : history_(history), model_(model), values_(history.keys.size(), nil) {
-    for (std::uint32_t key = 0; key < values_.size(); ++key) values_[key] = history.initially(key);
+    for (const KeyIndex key : history.key_indexes()) values_[key] = history.initially(key);
   }
 
   // Executes the transaction and returns whether its reads match the store.
@@ -32,7 +32,7 @@ class Store {
     }
     return fits;
   }
-  Word value(std::uint32_t key) const { return values_[key]; }
+  Word value(KeyIndex key) const { return values_[key]; }
 
  private:
   const TransactionHistory& history_;
@@ -53,9 +53,9 @@ class SerialOrder {
         store_(history, model),
         registers_(model == TransactionModel::rw_register) {}
 
-  std::vector<std::uint32_t> run() {
+  TransactionList run() {
     prepare();
-    std::vector<std::uint32_t> order;
+    TransactionList order;
     std::size_t executed = none;  // at the last retry of blocked_
     while (!ready_.empty() || !blocked_.empty()) {
       if (ready_.empty()) {
@@ -66,12 +66,13 @@ class SerialOrder {
       }
       const std::uint32_t node = pop();
       if (node < history_.transactions.size()) {
-        if (registers_ && must_wait(node)) {
+        const TransactionIndex transaction(node);
+        if (registers_ && must_wait(transaction)) {
           blocked_.push_back(node);
           continue;
         }
-        execute(node);
-        order.push_back(node);
+        execute(transaction);
+        order.push_back(transaction);
       }
       release(node);
     }
@@ -93,7 +94,7 @@ class SerialOrder {
       if (waits_[node] == 0 && takes_part(node)) push(node);
     }
     if (!registers_) return;
-    each_external_read([this](std::uint32_t, const MicroOp& micro) {
+    each_external_read([this](TransactionIndex, const MicroOp& micro) {
       const std::uint32_t at = number(micro);
       ++unread_[at];
     });
@@ -114,7 +115,7 @@ class SerialOrder {
     return rank < others ? rank + transactions : rank - others;
   }
   bool takes_part(std::uint32_t node) const {
-    return node >= history_.transactions.size() || dependencies_.happened(node);
+    return node >= history_.transactions.size() || dependencies_.happened(TransactionIndex(node));
   }
   bool counts(const OrderGraph::Arc& arc) const {
     if (arc.kind == session_order || arc.kind == rw_in_session)
@@ -131,7 +132,7 @@ class SerialOrder {
   }
 
   template <class F>
-  void each_external_read_of(std::uint32_t t, F f) {
+  void each_external_read_of(TransactionIndex t, F f) {
     const Transaction& transaction = history_.transactions[t];
     if (transaction.fate != Fate::committed) return;
     const MicroOp* const begin = history_.begin_of(transaction);
@@ -143,7 +144,7 @@ class SerialOrder {
   }
   template <class F>
   void each_external_read(F f) {
-    for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) each_external_read_of(t, f);
+    for (const TransactionIndex t : history_.indexes()) each_external_read_of(t, f);
   }
   std::uint32_t number(const MicroOp& micro) {
     const auto fresh = static_cast<std::uint32_t>(unread_.size());
@@ -153,10 +154,10 @@ class SerialOrder {
     return at;
   }
 
-  bool must_wait(std::uint32_t t) {
+  bool must_wait(TransactionIndex t) {
     const Transaction& transaction = history_.transactions[t];
     bool waits = false;
-    each_external_read_of(t, [&](std::uint32_t, const MicroOp& micro) {
+    each_external_read_of(t, [&](TransactionIndex, const MicroOp& micro) {
       waits = waits || store_.value(micro.key) != micro.value;
     });
     for (const MicroOp* micro = history_.begin_of(transaction);
@@ -165,15 +166,15 @@ class SerialOrder {
       const std::uint32_t at = number({store_.value(micro->key), micro->key, false});
       std::uint32_t own = 0;
       each_external_read_of(
-          t, [&](std::uint32_t, const MicroOp& read) { own += read.key == micro->key ? 1 : 0; });
+          t, [&](TransactionIndex, const MicroOp& read) { own += read.key == micro->key ? 1 : 0; });
       waits = unread_[at] > own;
     }
     return waits;
   }
-  void execute(std::uint32_t t) {
+  void execute(TransactionIndex t) {
     if (registers_) {
-      each_external_read_of(t,
-                            [&](std::uint32_t, const MicroOp& micro) { --unread_[number(micro)]; });
+      each_external_read_of(
+          t, [&](TransactionIndex, const MicroOp& micro) { --unread_[number(micro)]; });
     }
     store_.execute(history_.transactions[t]);
   }
@@ -195,13 +196,13 @@ class SerialOrder {
 }  // namespace
 
 bool is_serial(const TransactionHistory& history, TransactionModel model, ExtraOrder extra,
-               const std::vector<std::uint32_t>& order) {
+               const TransactionList& order) {
   Store store(history, model);
   std::vector<bool> there(history.transactions.size(), false);
   std::uint32_t latest_call = 0;
   WordTable processes;
   std::vector<std::uint32_t> last_of;  // call, by process
-  for (const std::uint32_t t : order) {
+  for (const TransactionIndex t : order) {
     const Transaction& transaction = history.transactions[t];
     if (there[t] || transaction.fate == Fate::aborted) return false;
     there[t] = true;
@@ -215,14 +216,14 @@ bool is_serial(const TransactionHistory& history, TransactionModel model, ExtraO
     }
     if (!store.execute(transaction)) return false;
   }
-  for (std::uint32_t t = 0; t < there.size(); ++t) {
+  for (const TransactionIndex t : history.indexes()) {
     if (history.transactions[t].fate == Fate::committed && !there[t]) return false;
   }
   return true;
 }
 
-std::vector<std::uint32_t> serial_order(const TransactionHistory& history, TransactionModel model,
-                                        const Dependencies& dependencies, ExtraOrder extra) {
+TransactionList serial_order(const TransactionHistory& history, TransactionModel model,
+                             const Dependencies& dependencies, ExtraOrder extra) {
   return SerialOrder(history, model, dependencies, extra).run();
 }
 

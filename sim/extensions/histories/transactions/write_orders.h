@@ -20,6 +20,19 @@ namespace ballast::history {
 struct OrderRules {
   bool snapshots = false;                  // transactions read from snapshots; else they are serial
   ExtraOrder extra = ExtraOrder::nothing;  // what else the order must agree with
+  // The search has two shortcuts. Only tests switch them off.
+  //
+  // If one order of two writes would close a cycle, the other is chosen at once, without a branch:
+  //
+  //   T1: write x 1, write y 1        T2: read y 1, write x 2        T3: read x 2
+  //
+  // T2 has read from T1, so its write of x cannot come first. The search adds that T1's comes
+  // first, which may force further choices. Edges are only ever added, so that cycle would be in
+  // every order below this point of the search.
+  bool makes_forced_choices = true;
+  // Before it branches, the search tries to put all open writes into the order of their calls, as
+  // most stores do. Only a success counts, and it is a complete order without a cycle.
+  bool tries_order_of_calls = true;
 };
 
 class WriteOrders {
@@ -27,7 +40,7 @@ class WriteOrders {
   // Considers only `members`; a contradiction among them refutes the whole history. REQUIRES the
   // history and the dependencies to outlive this object.
   WriteOrders(const TransactionHistory& history, const Dependencies& dependencies, OrderRules rules,
-              const std::vector<std::uint32_t>& members);
+              const TransactionList& members);
 
   // Whether there is such an order. `budget` is reduced by the work; at 0 the answer is unknown.
   Holds exists(std::uint64_t& budget) const;
@@ -38,37 +51,51 @@ class WriteOrders {
   std::vector<std::string> contradictions() const;
 
  private:
+  using Member = Index<struct MemberTag>;
+  using Event = Index<struct OrderEventTag>;
+  using MemberOf = ByIndex<TransactionIndex, Member>;  // Other transactions have none.
   struct Edge {
-    std::uint32_t from = 0;  // members, by place
-    std::uint32_t to = 0;
+    Member from;
+    Member to;
     Dependency kind = ww;
   };
-  // An order of two writes to a key, as indices into `keys_`.
+  // This is LooseWrites among the members.
+  struct OpenKey {
+    struct Write {
+      Member writer;
+      std::vector<Member> readers;
+    };
+    using WriteIndex = Index<struct OpenWriteTag>;
+    KeyIndex key;
+    ByIndex<WriteIndex, Write> writes;
+  };
+  using OpenKeyIndex = Index<struct OpenKeyTag>;
+  // An order of two writes to a key.
   struct Choice {
-    std::uint32_t key = 0;
-    std::uint32_t first = 0;
-    std::uint32_t second = 0;
+    OpenKeyIndex key;
+    OpenKey::WriteIndex first;
+    OpenKey::WriteIndex second;
+
+    Choice reversed() const { return {key, second, first}; }
   };
   class Reach;
   class Proof;
 
-  std::uint32_t begin_of(std::uint32_t member) const {
-    return rules_.snapshots ? member * 2 : member;
+  Event begin_of(Member member) const { return Event(member * (rules_.snapshots ? 2 : 1)); }
+  Event end_of(Member member) const {
+    return rules_.snapshots ? begin_of(member).next() : begin_of(member);
   }
-  std::uint32_t end_of(std::uint32_t member) const {
-    return rules_.snapshots ? member * 2 + 1 : member;
-  }
-  std::uint32_t from_event(const Edge& edge) const {
+  Event from_event(const Edge& edge) const {
     return edge.kind == rw ? begin_of(edge.from) : end_of(edge.from);
   }
-  std::uint32_t to_event(const Edge& edge) const {
+  Event to_event(const Edge& edge) const {
     return edge.kind == rw ? end_of(edge.to) : begin_of(edge.to);
   }
 
-  void add_dependencies(const std::vector<std::uint32_t>& place_of);
+  void add_dependencies(const MemberOf& member_of);
   void add_sessions();
   void add_real_time();
-  void add_choices(const std::vector<std::uint32_t>& place_of);
+  void add_choices(const MemberOf& member_of);
   // Calls f with each edge that follows from the choice, until it returns false: the first writer
   // comes before the second, and so does each that read what the first wrote.
   template <class F>
@@ -76,7 +103,7 @@ class WriteOrders {
   bool is_possible(const Reach& reach, const Choice& choice) const;
   bool is_given(const Reach& reach, const Choice& choice) const;
   void choose(Reach& reach, const Choice& choice, std::uint64_t& budget) const;
-  std::vector<std::uint32_t> in_order(const std::vector<std::vector<std::uint32_t>>& next) const;
+  static std::vector<Event> in_order(const ByIndex<Event, std::vector<Event>>& next);
   bool propagate(Reach& reach, std::vector<Choice>& open, std::uint64_t& budget) const;
   bool can_follow_calls(Reach reach, const std::vector<Choice>& open, std::uint64_t& budget) const;
   Holds search(Reach& reach, std::vector<Choice> open, std::size_t held_bytes,
@@ -85,25 +112,25 @@ class WriteOrders {
   const TransactionHistory& history_;
   const Dependencies& dependencies_;
   OrderRules rules_;
-  std::vector<std::uint32_t> members_;
+  ByIndex<Member, TransactionIndex> members_;
   std::vector<Edge> edges_;
-  std::vector<LooseWrites> keys_;  // these name a transaction by its index in members_
+  ByIndex<OpenKeyIndex, OpenKey> keys_;
   std::vector<Choice> choices_;
   bool too_many_ = false;
 };
 
 template <class F>
 bool WriteOrders::each_edge(const Choice& choice, F f) const {
-  const LooseWrites::Write& first = keys_[choice.key].writes[choice.first];
-  const std::uint32_t second = keys_[choice.key].writes[choice.second].transaction;
-  if (!f(Edge{first.transaction, second, ww})) return false;
-  return std::all_of(first.readers.begin(), first.readers.end(), [&](std::uint32_t reader) {
+  const OpenKey::Write& first = keys_[choice.key].writes[choice.first];
+  const Member second = keys_[choice.key].writes[choice.second].writer;
+  if (!f(Edge{first.writer, second, ww})) return false;
+  return std::all_of(first.readers.begin(), first.readers.end(), [&](Member reader) {
     return reader == second || f(Edge{reader, second, rw});
   });
 }
 
 // Minimises the set of conflicting transactions and explains it. REQUIRES that no order exists.
 Anomaly explain_no_order(const TransactionHistory& history, const Dependencies& dependencies,
-                         OrderRules rules, std::vector<std::uint32_t> members);
+                         OrderRules rules, TransactionList members);
 
 }  // namespace ballast::history

@@ -58,7 +58,7 @@ class WriteOrders::Proof {
     }
     std::vector<Way> all;
     const std::size_t at = chosen_.size();
-    for (const Choice& each : {*next, Choice{next->key, next->second, next->first}}) {
+    for (const Choice& each : {*next, next->reversed()}) {
       chosen_.push_back(each);
       const std::vector<Way> ways = refute();
       chosen_.pop_back();
@@ -82,7 +82,7 @@ class WriteOrders::Proof {
                                                       std::minmax(choice.first, choice.second));
       }
       if (made) continue;
-      for (const Choice& each : {choice, Choice{choice.key, choice.second, choice.first}}) {
+      for (const Choice& each : {choice, choice.reversed()}) {
         chosen_.push_back(each);
         ends += cycle().empty() ? 0 : 1;
         chosen_.pop_back();
@@ -118,8 +118,8 @@ class WriteOrders::Proof {
   std::vector<ProofStep> way_back(const std::vector<ProofStep>& steps,
                                   const ProofStep& first) const {
     const auto leads_on = [&](const Edge& edge, const Edge& next) {
-      const std::uint32_t to = orders_.to_event(edge);
-      const std::uint32_t from = orders_.from_event(next);
+      const Event to = orders_.to_event(edge);
+      const Event from = orders_.from_event(next);
       return edge.to == next.from && to <= from;
     };
     std::vector<std::size_t> came_by(steps.size(), given);
@@ -154,11 +154,11 @@ class WriteOrders::Proof {
   std::string to_text(const Way& way) const {
     std::string text;
     for (const std::size_t i : way.rests_on) {
-      const LooseWrites& key = orders_.keys_[way.chosen[i].key];
+      const OpenKey& key = orders_.keys_[way.chosen[i].key];
       text += text.empty() ? "if " : " and ";
-      text += name_of_member(key.writes[way.chosen[i].first].transaction) + " wrote key " +
+      text += name_of_member(key.writes[way.chosen[i].first].writer) + " wrote key " +
               orders_.history_.keys[key.key] + " before " +
-              name_of_member(key.writes[way.chosen[i].second].transaction);
+              name_of_member(key.writes[way.chosen[i].second].writer);
     }
     if (!text.empty()) text += ": ";
     std::vector<std::string> facts;
@@ -181,7 +181,7 @@ class WriteOrders::Proof {
                                           {from, to});
     }
     const TransactionHistory& history = orders_.history_;
-    const std::uint32_t key = orders_.keys_[way.chosen[step.from].key].key;
+    const KeyIndex key = orders_.keys_[way.chosen[step.from].key].key;
     const Transaction& reader = history.transactions[orders_.members_[step.edge.from]];
     const MicroOp* const read =
         std::find_if(history.begin_of(reader), history.end_of(reader),
@@ -199,9 +199,9 @@ class WriteOrders::Proof {
 std::vector<std::string> WriteOrders::contradictions() const { return Proof(*this).tell(); }
 
 Anomaly explain_no_order(const TransactionHistory& history, const Dependencies& dependencies,
-                         OrderRules rules, std::vector<std::uint32_t> members) {
+                         OrderRules rules, TransactionList members) {
   std::uint64_t budget = max_attempts;
-  const auto still_fails = [&](const std::vector<std::uint32_t>& some) {
+  const auto still_fails = [&](const TransactionList& some) {
     budget -= std::min<std::uint64_t>(budget, dependencies.graph().arcs().size());
     return WriteOrders(history, dependencies, rules, some).exists(budget) == Holds::no;
   };
@@ -224,7 +224,7 @@ Anomaly explain_no_order(const TransactionHistory& history, const Dependencies& 
   for (std::size_t part = members.size(); part > 1;) {
     part = (part + 1) / 2;
     for (std::size_t at = 0; at < members.size() && budget > 0;) {
-      std::vector<std::uint32_t> fewer = members;
+      TransactionList fewer = members;
       const auto begin = fewer.begin() + static_cast<std::ptrdiff_t>(at);
       fewer.erase(begin, begin + static_cast<std::ptrdiff_t>(std::min(part, members.size() - at)));
       if (still_fails(fewer)) {

@@ -277,7 +277,7 @@ history::TransactionHistory transactions_of(const Calls& calls, history::Transac
                                        : Fate::unknown;
     transaction.first = static_cast<std::uint32_t>(all.micro_ops.size());
     for (const Value& step : steps_of(call).children) {
-      const std::uint32_t key = keys.number(*integer_of(step.children[1]));
+      const history::KeyIndex key(keys.number(*integer_of(step.children[1])));
       if (key == all.keys.size()) all.keys.push_back(step.children[1].text);
       all.micro_ops.push_back(
           {word_of(step.children[2], all.values), key, step.children[0].text != "r"});
