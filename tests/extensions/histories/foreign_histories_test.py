@@ -283,6 +283,27 @@ class Workloads(Foreign):
                "{:process 0, :type :ok, :f :read, :value {0 40, 1 60}}")
         self.check("bank", edn, "--initial", "100", name="h.edn")
 
+    def test_no_model_accepts_an_answer_that_its_type_cannot_have(self):
+        def read(value):
+            return operation(1, "read", None, value)
+        added = operation(0, "add", 7)
+        for model, history in [
+                ("set", added + read([7, 7])), ("set", added + added + read([7, 7])),
+                ("set-full", added + read([7, 7])), ("set-full", added + added + read([7, 7])),
+                ("set", added + read(7)), ("set-full", added + read(7) + read([7])),
+                ("counter", added + read([7])), ("counter", added + read("7")),
+                ("register", operation(0, "write", 7) + read([7])),
+                ("register", operation(0, "write", 7) + read("7")),
+                ("append-list", operation(0, "append", 7) + read(7)),
+                ("queue", operation(0, "enqueue", 7) + operation(1, "dequeue", None, [7])),
+                ("bank", read([10, 90]) + read(100)), ("bank", read([10, "90"]))]:
+            with self.subTest(model=model, history=history):
+                self.assertIn(self.check(model, history, code=None).returncode, (1, 65))
+        self.check("set", added + added + read([7]))
+        self.check("set-full", added + added + read([7]))
+        self.check("bank", "{:process 0, :type :invoke, :f :read, :value nil}"
+                   "{:process 0, :type :ok, :f :read, :value {0 50, 0 50}}", name="h.edn", code=1)
+
     def test_long_fork(self):
         def read(process, *values):
             asked = [["r", key, None] for key in range(len(values))]

@@ -147,24 +147,31 @@ class MaelstromClient final : public Wrapper {
     return {server, store(std::move(body), context)};
   }
 
-  // A client draws only positive values, and a pn-counter needs both signs.
-  std::int64_t with_sign(std::int64_t value) const {
-    const bool negative = workload_ == WorkloadKind::pn_counter && !scripted_ &&
-                          mix(static_cast<std::uint64_t>(value)) % 2 == 0;
-    return negative ? -value : value;
+  // A client draws positive values, each only once. But a pn-counter needs both signs. And a list
+  // can pass for a set, or a set for a counter, unless some values come twice. Maelstrom promises
+  // unique values for its other workloads.
+  std::int64_t argument_for(std::int64_t value) const {
+    using enum WorkloadKind;
+    if (scripted_ || (workload_ != g_set && workload_ != g_counter && workload_ != pn_counter))
+      return value;
+    constexpr std::uint64_t repeated_one_in = 4;
+    if (draw(static_cast<std::uint64_t>(value), 0) % repeated_one_in == 0) value = (value + 1) / 2;
+    const bool is_negative =
+        workload_ == pn_counter && mix(static_cast<std::uint64_t>(value)) % 2 == 0;
+    return is_negative ? -value : value;
   }
 
   void translate_requests(StepContext& context) {
     for (Fact& fact : context.effects->facts) {
       if (!fact.is<Invoked>()) continue;
       Invoked invoked = fact.get<Invoked>();
-      invoked.value = with_sign(invoked.value);
+      invoked.value = argument_for(invoked.value);
       fact = invoked;
     }
     for (Outgoing& sent : context.effects->sends) {
       Request request = context.pools->requests()[sent.payload.slot];
       context.pools->requests().release(sent.payload.slot);
-      request.command.value = with_sign(request.command.value);
+      request.command.value = argument_for(request.command.value);
       const NodeId server{(sent.to.value - 1 + refusals_) % servers_ + 1};
       auto& offsets = request.command.operation == Operation::write ? polled_ : offsets_;
       sent = begin(request, server, offsets[request.command.key], context);

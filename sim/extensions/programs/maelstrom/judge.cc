@@ -86,7 +86,11 @@ Finding judge_set(WorkloadKind workload, const Calls& calls) {
       continue;
     }
     op.result = word_of(result_of(workload, call), set.values);
+    std::set<history::Word> seen;
     for (const history::Word element : set.values.elements(op.result)) {
+      if (!seen.insert(element).second)
+        return {
+            &call, {"{} has the element {} twice", reply_to(call), element}, "duplicate_element"};
       if (added.contains(element)) continue;
       return {&call,
               {"{} has the element {}, which no client has added", reply_to(call), element},
@@ -106,7 +110,7 @@ Finding judge_set(WorkloadKind workload, const Calls& calls) {
 }
 
 // A final read is the sum of all acknowledged deltas and of any of those with an unknown outcome.
-Finding judge_counter(const Calls& calls) {
+Finding judge_counter(WorkloadKind workload, const Calls& calls) {
   constexpr std::size_t max_sums = 4096;  // beyond that, only the bounds are checked
   std::int64_t certain = 0, below = 0, above = 0;
   std::set<std::int64_t> sums{0};
@@ -118,7 +122,14 @@ Finding judge_counter(const Calls& calls) {
     for (const std::int64_t sum : std::set(sums)) sums.insert(sum + delta);
   }
   for (const RecordedCall& call : calls) {
-    if (!call.is_final || !succeeded(call)) continue;
+    if (!is(call, "read") || !succeeded(call)) continue;
+    if (workload == WorkloadKind::g_counter && below == 0 && call.operation.result < 0) {
+      return {&call,
+              {"{} has the value {}, but the counter only grows", reply_to(call),
+               call.operation.result},
+              "negative_count"};
+    }
+    if (!call.is_final) continue;
     const std::int64_t rest = call.operation.result - certain;
     if (sums.size() > max_sums ? below <= rest && rest <= above : sums.contains(rest)) continue;
     Sentence sentence("{} has the value {}, but the acknowledged deltas add up to {}",
@@ -325,8 +336,10 @@ std::vector<Duration> stable_latencies(WorkloadKind workload, const Calls& calls
   };
   std::map<std::int64_t, Element> elements;
   for (const RecordedCall& call : calls) {
-    if (call.command.operation == Operation::add)
-      elements[call.command.value] = {succeeded(call) ? call.operation.returned : Time::max()};
+    if (call.command.operation == Operation::add) {
+      Time& known = elements[call.command.value].known;
+      if (succeeded(call)) known = std::min(known, call.operation.returned);
+    }
     if (call.command.operation != Operation::read || !succeeded(call)) continue;
     for (const Value& each : result_of(workload, call).children)
       elements[*integer_of(each)].last_seen_by = &call;
@@ -358,7 +371,7 @@ Finding judge_calls(const Options& options, const Calls& calls, bool read_all) {
       return judge_set(options.workload, calls);
     case WorkloadKind::g_counter:
     case WorkloadKind::pn_counter:
-      return judge_counter(calls);
+      return judge_counter(options.workload, calls);
     case WorkloadKind::kafka:
       return judge_logs(calls, read_all);
     case WorkloadKind::txn_list_append:

@@ -48,5 +48,6 @@ for line in sys.stdin:
     if body["type"] == "add":
         kept.append(body["element"])
         globals()[sys.argv[1]](kept)
-    reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"], "value": kept}
+    reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"],
+             "value": sorted(set(kept))}
     print(json.dumps({"src": message["dest"], "dest": message["src"], "body": reply}), flush=True)

@@ -167,6 +167,14 @@ class Sweeps(Case):
                 ("echo", "send('n1', {})", "assertion", "unknown_destination", '"n1"', "n0"),
                 ("echo", "1 / 0", "assertion", "program_ended", "ZeroDivisionError"),
                 ("g-set", "reply['value'] = [-5]", "workload", "unexpected_element", "-5"),
+                ("g-set", "reply['value'] = memory.get('all', [])",  # a list is no set
+                 "workload", "duplicate_element"),
+                ("broadcast", "reply['messages'] = 2 * memory.get('all', [])",
+                 "workload", "duplicate_element"),
+                ("g-counter", "reply['value'] = sum(set(memory.get('all', [])))",  # nor a set a sum
+                 "workload", "wrong_sum"),
+                ("g-counter", "if body['msg_id'] < 9: reply['value'] = -1",
+                 "workload", "negative_count"),
                 ("g-set", "reply['value'] = ['a']", *malformed, ' "value"'),
                 ("kafka", polls + "del log[:1]", "workload", "poll_skip"),
                 ("kafka", polls + "log += log", "workload", "nonmonotonic_poll"),

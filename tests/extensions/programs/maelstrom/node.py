@@ -34,7 +34,8 @@ def execute(state, body):
         state.setdefault("all", []).extend(
             body[each] for each in ("message", "element", "delta") if each in body)
     elif kind == "read":
-        value = (sum if WORKLOAD.endswith("counter") else list)(state.get("all", []))
+        added = state.get("all", [])
+        value = sum(added) if WORKLOAD.endswith("counter") else sorted(set(added))
         return {"messages" if WORKLOAD == "broadcast" else "value": value}
     elif kind == "send":
         log = state.setdefault(key, [])
