@@ -67,6 +67,8 @@ ALLOWED = {
     ("environment", "sim/replay/commands/debugger.cc"): "looks for gdb in PATH",
     ("mutable static", "sim/replay/commands/debugger.cc"): "keeps a function from merging",
     ("closure", "sim/replay/stop.h"): "what the command does at the stop; no event holds it",
+    ("thread", "sim/check/remembered_searches.cc"): "the results of searches, which all runs share",
+    ("mutable static", "sim/check/remembered_searches.cc"): "the results of searches, as above",
     ("global", "sim/run/watchdog.cc"): "holds the watchdog back while a debugger runs",
     ("file", "sim/extensions/programs/host/real_files.cc"): "decides which files a server sees",
     ("file", "sim/extensions/programs/host/software.cc"): "tells programs from data",

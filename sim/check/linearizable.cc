@@ -7,8 +7,10 @@
 #include "sim/base/assert.h"
 #include "sim/base/cancellation.h"
 #include "sim/base/describe.h"
+#include "sim/base/fingerprint.h"
 #include "sim/base/text.h"
 #include "sim/base/work_meter.h"
+#include "sim/check/remembered_searches.h"
 #include "sim/history/history.h"
 #include "sim/history/sequential_object.h"
 
@@ -155,6 +157,8 @@ class RunHistory final : public history::Participants {
         converter_(history_.values, model, names),
         names_(names),
         downtimes_(downtimes) {
+    // The rest of a story shows an absent value as the 0 that the client got.
+    history_.values.name_nil(model == history::Model::append_list ? "[]" : "0");
     history_.operations.reserve(operations.size());
     origins_.reserve(operations.size());
     for (; !operations.empty(); operations.pop_front()) {
@@ -182,9 +186,7 @@ class RunHistory final : public history::Participants {
   std::string client(const history::RecordedOperation& op) const override {
     return name(origin(op).request.client);
   }
-  std::string value(history::Word word) const override {
-    return word == history::nil ? "0" : history_.values.plain(word);
-  }
+  std::string value(history::Word word) const override { return history_.values.plain(word); }
   std::string server(const history::RecordedOperation& op) const override {
     return origin(op).server ? name(origin(op).server) : "";
   }
@@ -299,9 +301,6 @@ class Linearization {
   std::vector<Object> objects_;
 };
 
-// The budget for minimising a counterexample, in configurations.
-constexpr std::uint64_t max_to_explain = 200'000;
-
 // Makes an operation a subject of the violation, which ends with the last answer that proves it.
 void mention(const history::RecordedOperation& op, bool proves, const RunHistory& recorded,
              LinearizabilityResult& result) {
@@ -313,13 +312,13 @@ void mention(const history::RecordedOperation& op, bool proves, const RunHistory
   result.client = request.client;
 }
 
-// Fills in the parts of the result that describe a violation.
-void describe_violation(const history::History& history, const RunHistory& recorded,
-                        history::Model model, const history::ObjectVerdict& verdict,
-                        LinearizabilityResult& result) {
+// Fills in the parts of the result that describe a violation. Returns the steps that this took.
+std::uint64_t describe_violation(const history::History& history, const RunHistory& recorded,
+                                 history::Model model, const history::ObjectVerdict& verdict,
+                                 std::uint64_t budget, LinearizabilityResult& result) {
   const KeyId key{recorded.key_of(verdict.object)};
   result.key = recorded.key_of(verdict.object);
-  const history::Explanation why = history::explain(history, model, verdict, max_to_explain);
+  const history::Explanation why = history::explain(history, model, verdict, budget);
   const history::Headline headline =
       history::headline_of(history, model, verdict.operations, why.stuck, recorded);
   result.explanation = Sentence("key {}: {}", key, why.sentence).text();
@@ -330,11 +329,115 @@ void describe_violation(const history::History& history, const RunHistory& recor
   if (history.objects.size() > 1) result.sentence += Sentence(" on key {}", key);
   result.sentence.about(key) += ": " + headline.text;
   result.symptom = headline.text;
-  for (const std::uint32_t index : headline.operations)
+  for (const history::OperationIndex index : headline.operations)
     mention(history.operations[index], /*proves=*/true, recorded, result);
-  if (headline.anomaly != history::ObjectAnomaly::unnamed) return;
-  for (const std::uint32_t index : why.named)
+  if (headline.anomaly != history::ObjectAnomaly::unnamed) return why.steps;
+  if (why.may_fail_earlier) result.sentence += std::string(history::earlier_failure_text);
+  for (const history::OperationIndex index : why.named)
     mention(history.operations[index], /*proves=*/false, recorded, result);
+  return why.steps;
+}
+
+std::uint64_t digest_of_search(const std::deque<ClientOperation>& operations,
+                               std::uint64_t explanation_budget, history::Model model,
+                               const NodeNames& names, std::span<const Downtime> downtimes) {
+  Fingerprint all;
+  const auto fold = [&](auto... words) { (all.fold(static_cast<std::uint64_t>(words)), ...); };
+  NodeId last_server;
+  for (const ClientOperation& op : operations) {
+    fold(op.process, op.slot, op.request.client.value, op.request.session, op.request.sequence,
+         op.operation, op.outcome, op.server.value, op.key, op.value, op.expected, op.result,
+         op.invoked.ns, op.returned.ns);
+    last_server = std::max(last_server, op.server);
+  }
+  for (const Downtime& each : downtimes) fold(each.node.value, each.from.ns, each.to.ns);
+  for (NodeId server{1}; server <= last_server; server = server.next()) {
+    for (const char c : names.label(server)) fold(c);
+  }
+  fold(operations.size(), explanation_budget, model, names.servers());
+  return all.value();
+}
+
+// Returns the search, and whether it was costly enough to be worth remembering.
+std::pair<FinishedSearch, bool> search_history(std::deque<ClientOperation> operations,
+                                               SearchBudget budget, history::Model model,
+                                               const NodeNames& names,
+                                               std::span<const Downtime> downtimes) {
+  constexpr std::uint64_t steps_per_turn = std::uint64_t{1} << 14;
+  constexpr std::string_view remedy =
+      "; unanswered requests make it hard, so try a lower rate or a longer timeout";
+  history::History history;
+  const RunHistory recorded(std::move(operations), model, names, downtimes, history);
+  history::LinearizabilityCheck check(history, model, {.nodes = budget.verdict});
+  FinishedSearch search{{}, budget.verdict};
+  LinearizabilityResult& result = search.result;
+  while (check.advance(steps_per_turn) && check.answer() != Linearizability::no) {
+    count_work(steps_per_turn);
+    search.work += steps_per_turn;
+    throw_if_cancelled();
+    if (budget.verdict > 0 &&
+        check.nodes() / 3 > std::max(budget.verdict, 64 * recorded.succeeded())) {
+      search.steps = check.nodes();
+      result.answer = Linearizability::unknown;
+      result.sentence =
+          Sentence("linearizable: the search budget of all keys together was spent{}", remedy);
+      return {std::move(search), true};
+    }
+  }
+  search.steps = check.nodes();
+  result.answer = check.answer();
+  result.succeeded = recorded.succeeded();
+  std::uint64_t all_steps = search.steps;
+  const auto verdict =
+      std::ranges::find(check.objects(), result.answer, &history::ObjectVerdict::answer);
+  if (result.answer == Linearizability::unknown) {
+    result.sentence =
+        Sentence("linearizable: the search budget of {} steps for key {} was spent{}",
+                 with_commas(budget.verdict), recorded.key_of(verdict->object), remedy);
+  } else if (result.answer == Linearizability::no) {
+    all_steps += describe_violation(history, recorded, model, *verdict, budget.explanation, result);
+  }
+  return {std::move(search), all_steps >= steps_per_turn};
+}
+
+LinearizabilityResult search_consistency(std::deque<ClientOperation> operations,
+                                         std::string_view promise, std::uint64_t budget,
+                                         history::Model model, const NodeNames& names) {
+  LinearizabilityResult result;
+  result.answer = Linearizability::unknown;
+  std::optional<history::WantedConsistency> wanted = history::parse_consistency(promise);
+  if (!wanted || !history::judges(wanted->model, model)) {
+    result.sentence =
+        Sentence("consistency: {} is no model for {}", promise, with_article(name_of(model)));
+    return result;
+  }
+  wanted->writes = history::WriteOrder::any;  // no weaker model promises the order of real time
+  history::History history;
+  const RunHistory recorded(std::move(operations), model, names, {}, history);
+  struct Cancellation final : history::Deadline {
+    bool has_passed() const override { return is_cancelled(); }
+  };
+  const Cancellation cancellation;
+  const auto verdict = history::judge_consistency(history, model, *wanted,
+                                                  {.nodes = budget, .deadline = &cancellation});
+  throw_if_cancelled();
+  result.succeeded = recorded.succeeded();
+  if (verdict.answer == history::Holds::yes) {
+    result.answer = Linearizability::yes;
+  } else if (verdict.breaches.empty()) {
+    result.sentence = Sentence("consistency: {} is undecided", promise);
+    for (const std::string& why : verdict.unchecked) result.sentence += "; " + why;
+  } else {
+    const history::Violation& breach = verdict.breaches.front();
+    result.answer = Linearizability::no;
+    result.key = recorded.key_of(breach.object);
+    result.symptom = breach.sentence.substr(0, breach.sentence.find_last_not_of('.') + 1);
+    result.explanation = "history.jsonl names the client and the session of each process";
+    result.sentence = Sentence("The promise {} is broken: {}", promise, result.symptom);
+    for (const history::OperationIndex index : breach.operations)
+      mention(history.operations[index], /*proves=*/true, recorded, result);
+  }
+  return result;
 }
 
 }  // namespace
@@ -390,80 +493,31 @@ std::optional<LinearizabilityResult> check_in_log_order(
 }
 
 LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
-                                         std::uint64_t budget, history::Model model,
+                                         SearchBudget budget, history::Model model,
                                          const NodeNames& names,
                                          std::span<const Downtime> downtimes) {
-  history::History history;
-  const RunHistory recorded(std::move(operations), model, names, downtimes, history);
-  history::LinearizabilityCheck::Limits limits;
-  limits.nodes = budget;
-  history::LinearizabilityCheck check(history, model, limits);
-  const auto unknown = [](Sentence why) {
-    return LinearizabilityResult{Linearizability::unknown, 0, std::move(why), {}, {}, {}, {}};
-  };
-  constexpr std::string_view remedy =
-      "; unanswered requests make it hard, so try a lower rate or a longer timeout";
-  constexpr std::uint64_t steps_per_turn = std::uint64_t{1} << 14;
-  while (check.advance(steps_per_turn) && check.answer() != Linearizability::no) {
-    count_work(steps_per_turn);
-    throw_if_cancelled();
-    if (budget > 0 && check.nodes() / 3 > std::max(budget, 64 * recorded.succeeded()))
-      return unknown("linearizable: the search budget of all keys together was spent" +
-                     std::string(remedy));
+  const std::uint64_t input =
+      digest_of_search(operations, budget.explanation, model, names, downtimes);
+  if (std::optional<FinishedSearch> earlier = recall_search(input, budget.verdict)) {
+    count_work(earlier->work);
+    return std::move(earlier->result);
   }
-  LinearizabilityResult result{check.answer(), recorded.succeeded(), {}, {}, {}, {}, {}};
-  if (result.answer == Linearizability::yes) return result;
-  for (const history::ObjectVerdict& verdict : check.objects()) {
-    if (verdict.answer != result.answer) continue;
-    if (result.answer == Linearizability::unknown) {
-      result.sentence =
-          Sentence("linearizable: the search budget of {} steps for key {} was spent{}",
-                   with_commas(budget), recorded.key_of(verdict.object), remedy);
-    } else {
-      describe_violation(history, recorded, model, verdict, result);
-    }
-    break;
-  }
-  return result;
+  auto [search, is_costly] = search_history(std::move(operations), budget, model, names, downtimes);
+  if (is_costly) remember_search(input, search);
+  return std::move(search.result);
 }
 
 LinearizabilityResult check_consistency(std::deque<ClientOperation> operations,
                                         std::string_view promise, std::uint64_t budget,
                                         history::Model model, const NodeNames& names) {
-  LinearizabilityResult result;
-  result.answer = Linearizability::unknown;
-  std::optional<history::WantedConsistency> wanted = history::parse_consistency(promise);
-  if (!wanted || !history::judges(wanted->model, model)) {
-    result.sentence =
-        Sentence("consistency: {} is no model for {}", promise, with_article(name_of(model)));
-    return result;
-  }
-  wanted->writes = history::WriteOrder::any;  // no weaker model promises the order of real time
-  history::History history;
-  const RunHistory recorded(std::move(operations), model, names, {}, history);
-  struct Cancellation final : history::Deadline {
-    bool has_passed() const override { return is_cancelled(); }
-  };
-  const Cancellation cancellation;
-  const auto verdict = history::judge_consistency(history, model, *wanted,
-                                                  {.nodes = budget, .deadline = &cancellation});
-  throw_if_cancelled();
-  result.succeeded = recorded.succeeded();
-  if (verdict.answer == history::Holds::yes) {
-    result.answer = Linearizability::yes;
-  } else if (verdict.breaches.empty()) {
-    result.sentence = Sentence("consistency: {} is undecided", promise);
-    for (const std::string& why : verdict.unchecked) result.sentence += "; " + why;
-  } else {
-    const history::Violation& breach = verdict.breaches.front();
-    result.answer = Linearizability::no;
-    result.key = recorded.key_of(breach.object);
-    result.symptom = breach.sentence.substr(0, breach.sentence.find_last_not_of('.') + 1);
-    result.explanation = "history.jsonl names the client and the session of each process";
-    result.sentence = Sentence("The promise {} is broken: {}", promise, result.symptom);
-    for (const std::uint32_t index : breach.operations)
-      mention(history.operations[index], /*proves=*/true, recorded, result);
-  }
+  Fingerprint input;
+  input.fold(digest_of_search(operations, budget, model, names, {}));
+  for (const char c : promise) input.fold(static_cast<std::uint64_t>(c));
+  if (std::optional<FinishedSearch> earlier = recall_search(input.value(), budget))
+    return std::move(earlier->result);
+  LinearizabilityResult result =
+      search_consistency(std::move(operations), promise, budget, model, names);
+  if (result.answer != Linearizability::yes) remember_search(input.value(), {result, budget});
   return result;
 }
 

@@ -36,6 +36,14 @@ struct LinearizabilityResult {
   std::string_view anomaly = {};
 };
 
+// Limits the configurations that a check visits.
+struct SearchBudget {
+  // This is for the verdict on one key. All keys together get three times as many, or some 200 for
+  // each operation.
+  std::uint64_t verdict = 0;
+  std::uint64_t explanation = 200'000;  // This is for minimising a counterexample.
+};
+
 // Tries the order of a replicated log, which `log` gives as the digests of the requests. This takes
 // one pass and no copy of the history. The answer is `yes`, or nothing if check_linearizable() must
 // decide: the order is no linearization, lacks an operation that succeeded, or differs from the
@@ -45,13 +53,12 @@ std::optional<LinearizabilityResult> check_in_log_order(
     history::Model model);
 
 // Checks each key separately, as `ballast check` does. Every object starts empty, free or at 0.
-// `budget` limits the configurations that the search visits for one key. All keys together get
-// three times as many, or some 200 for each operation. The function frees the
-// operations as it reads them, because a long run has no memory for a second copy.
+// The function frees the operations as it reads them, because a long run has no memory for a second
+// copy. It remembers its recent costly results, so a rerun does not search again.
 // A long search throws Cancelled if the work is cancelled.
 // Ignores the operations that failed, and those that the model does not define.
 LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
-                                         std::uint64_t budget,
+                                         SearchBudget budget,
                                          history::Model model = history::Model::cas_register,
                                          const NodeNames& names = {},
                                          std::span<const Downtime> downtimes = {});

@@ -26,6 +26,9 @@ struct RunDemands {
   bool expects_violation = false;
   // Whether the run ends once its nodes seem to answer each other forever.
   bool stops_message_storms = false;
+  // Whether the search for an order of the clients' history gives up once it costs much more than
+  // the run. One hard history must not take the time of a thousand seeds.
+  bool limits_search = false;
 
   // Returns the demands for a run from which the caller only reads events or counts.
   RunDemands for_measuring() const;

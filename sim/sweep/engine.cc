@@ -164,9 +164,11 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     set_replay_command(replay_command.c_str());
     const Scenario scenario = loaded_.scenario(cell, runs_.seed(run));
     const bool random_faults = loaded_.has_random_faults(cell);
+    RunDemands demands = demands_of(scenario);
+    demands.limits_search = true;
     const auto run_once = [&] {
-      return sweep_row(loaded_.plan, run, cell, scenario,
-                       ballast::run(scenario, demands_of(scenario)), random_faults);
+      return sweep_row(loaded_.plan, run, cell, scenario, ballast::run(scenario, demands),
+                       random_faults);
     };
     SweepRow row = run_once();
     if (runs_.is_repeated(run)) {

@@ -36,7 +36,7 @@ struct Headlines {
     NodeNames names;
     names.add_group("server", 3);
     const LinearizabilityResult result =
-        check_linearizable(operations, 100'000, model, names, down);
+        check_linearizable(operations, {100'000}, model, names, down);
     for (const ClientOperation& o : operations) {
       texts += Sentence("  {}: {} to {}, {} {} -> {} {}\n", o.invoked, o.request.client, o.server,
                         o.operation, o.value, o.outcome, o.result)
@@ -73,7 +73,7 @@ TEST_CASE_FIXTURE(Headlines,
   const std::deque confirmed{write_1, read_0, op(1, Operation::read, 0, 0, 400, 2)};
   CHECK(anomaly(confirmed) == "lost_write");
   // Shrinking cuts the run at this time, which must keep the proof.
-  CHECK(check_linearizable(confirmed, 1000).at == confirmed.back().returned);
+  CHECK(check_linearizable(confirmed, {1000}).at == confirmed.back().returned);
   CHECK(anomaly({write_1, op(2, Operation::cas, 5, 1, 255, 3)}) == "lost_write");
   check_golden("check/headlines/missed_write", texts);
 }

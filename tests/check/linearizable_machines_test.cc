@@ -167,7 +167,7 @@ TEST_CASE("for every machine, every answer is the one that trying all orders giv
       const bool expected = some_order(operations, StateMachine(kind));
       CAPTURE(story(operations));
       const LinearizabilityResult found =
-          check_linearizable(operations, 1'000'000, model_of(model));
+          check_linearizable(operations, {1'000'000}, model_of(model));
       REQUIRE(found.answer == (expected ? Linearizability::yes : Linearizability::no));
       ++(expected ? yes : no);
     }
@@ -220,7 +220,7 @@ TEST_CASE("a violation names the holder of a lock as a client") {
   NodeNames names;
   names.add_group("server", 7);
   const std::string why =
-      check_linearizable(both, 1000, history::Model::fenced_lock, names).explanation;
+      check_linearizable(both, {1000}, history::Model::fenced_lock, names).explanation;
   CHECK(figures_in(why).include("session 1, c2, token 1"));
 }
 
@@ -228,7 +228,7 @@ TEST_CASE("0 is a value that can be decided") {
   const auto decided = [](std::int64_t first, std::int64_t second) {
     return check_linearizable({seen(Operation::propose, 0, first, 0, 1),
                                seen(Operation::propose, 3, second, 2, 3)},
-                              1'000'000, history::Model::consensus)
+                              {1'000'000}, history::Model::consensus)
         .answer;
   };
   CHECK(decided(0, 0) == Linearizability::yes);
@@ -239,7 +239,7 @@ TEST_CASE("0 is a value that can be decided") {
 TEST_CASE("a violation is described in the terms of its model") {
   std::string texts;
   const auto explain = [&](const char* label, const Operations& operations, ModelOption model) {
-    const auto result = check_linearizable(operations, 1'000'000, model_of(model));
+    const auto result = check_linearizable(operations, {1'000'000}, model_of(model));
     CHECK(result.answer == Linearizability::no);
     texts += formatted("{}: {}\n", label, result.explanation);
   };

@@ -55,7 +55,7 @@ ClientOperation unknown(ClientOperation o) {
 }
 
 bool linearizable(const Operations& operations) {
-  const LinearizabilityResult result = check_linearizable(operations, budget);
+  const LinearizabilityResult result = check_linearizable(operations, {budget});
   REQUIRE(result.answer != Linearizability::unknown);
   return result.answer == Linearizability::yes;
 }
@@ -262,7 +262,7 @@ TEST_CASE("the search in a counter's history counts all its work, and can be int
         all.back().key = key;
       }
     }
-    return check_linearizable(all, steps, history::Model::counter);
+    return check_linearizable(all, {steps}, history::Model::counter);
   };
   CHECK(search(1, budget).answer == Linearizability::no);
   // The search visits fewer configurations than this, but compares each with many others.
@@ -274,20 +274,25 @@ TEST_CASE("the search in a counter's history counts all its work, and can be int
   CHECK(figures_in(one_key.sentence) == "key 0, budget 130,000");
   check_golden("check/search_ended",
                formatted("one key: {}\nall keys: {}", one_key.sentence, all_keys.sentence));
+  // Only a search notices that it is cancelled, so these results are remembered.
   const CancelScope scope([] { return true; });
-  CHECK_THROWS_AS(search(1, budget), Cancelled);
+  CHECK(search(1, budget).answer == Linearizability::no);
+  CHECK(search(1, 2 * budget).answer == Linearizability::no);
+  CHECK(search(1, 130'000).answer == Linearizability::unknown);
+  CHECK_THROWS_AS(search(1, 140'000), Cancelled);
+  CHECK_THROWS_AS(search(2, budget), Cancelled);
 }
 
 TEST_CASE("a violation names the reason, the time and the client") {
   ClientOperation stale = read(1, 40, 50);
   stale.request.client = {7};
-  const auto unique = check_linearizable({write(1, 0, 10), write(2, 20, 30), stale}, budget);
+  const auto unique = check_linearizable({write(1, 0, 10), write(2, 20, 30), stale}, {budget});
   CHECK(unique.answer == Linearizability::no);
   CHECK(unique.client == NodeId{7});
   CHECK(unique.at == Time{50});
   CHECK(unique.anomaly == "stale_read");
 
-  const auto nobody = check_linearizable({write(1, 0, 10), read(9, 20, 30)}, budget);
+  const auto nobody = check_linearizable({write(1, 0, 10), read(9, 20, 30)}, {budget});
   CHECK(nobody.anomaly == "garbage_read");
   check_golden("check/register_explanations",
                formatted("write 1, write 2, read 1: {}\nwrite 1, read 9: {}", unique.explanation,
@@ -295,7 +300,7 @@ TEST_CASE("a violation names the reason, the time and the client") {
 
   // With a cas the search decides.
   const auto searched = check_linearizable(
-      {write(1, 0, 10), write(2, 20, 30), stale, cas(8, 9, false, 0, 100)}, budget);
+      {write(1, 0, 10), write(2, 20, 30), stale, cas(8, 9, false, 0, 100)}, {budget});
   CHECK(searched.answer == Linearizability::no);
   CHECK(searched.client == NodeId{7});
   CHECK(searched.at == Time{50});
@@ -309,7 +314,7 @@ TEST_CASE("a violation carries its key, and the requests and clients that confli
     all[i].key = 7;
     all[i].request = {{4 + i}, 1, 10 + i};
   }
-  const Sentence why = check_linearizable(all, budget).sentence;
+  const Sentence why = check_linearizable(all, {budget}).sentence;
   CHECK(why.mentions(KeyId{7}));
   CHECK(!why.mentions(KeyId{0}));
   for (std::size_t i = 0; i < all.size(); ++i) {
@@ -323,18 +328,18 @@ TEST_CASE("no write is blamed that may have been overwritten again") {
   // The unknown write of 1 may have come last. The cas that then finds 2 is the violation.
   const auto late = check_linearizable(
       {unknown(write(1, 0, 10)), write(2, 20, 30), read(1, 40, 50), cas(2, 9, true, 60, 70)},
-      budget);
+      {budget});
   CHECK(late.answer == Linearizability::no);
   // 1 is written twice; the second time after 2.
   const auto twice = check_linearizable(
-      {write(1, 0, 10), write(2, 20, 30), write(1, 35, 36), read(2, 40, 50)}, budget);
+      {write(1, 0, 10), write(2, 20, 30), write(1, 35, 36), read(2, 40, 50)}, {budget});
   CHECK(twice.answer == Linearizability::no);
   CHECK(figures_in(twice.explanation)
             .include("write 2 0.00000002 0.00000003, write 1 0.000000035 0.000000036, read 2 "
                      "0.00000004 0.00000005"));
   const auto either = check_linearizable(
       {write(1, 0, 1), write(2, 2, 3), write(1, 4, 9), read(2, 5, 6), read(1, 5, 6), read(2, 7, 8)},
-      budget);
+      {budget});
   CHECK(either.answer == Linearizability::no);
 }
 
@@ -342,13 +347,31 @@ TEST_CASE("a hard key does not hide a failing key, and an exhausted budget is re
   Operations hard;
   for (std::int64_t i = 0; i < 40; ++i) hard.push_back(write(1 + i % 3, 0, 1000));
   for (std::int64_t i = 0; i < 10; ++i) hard.push_back(cas(1 + i % 3, 4, true, 0, 1000));
-  const auto undecided = check_linearizable(hard, 1000);
+  const auto undecided = check_linearizable(hard, {1000});
   CHECK(undecided.answer == Linearizability::unknown);
   CHECK(figures_in(undecided.sentence) == "key 0, budget 1,000");
   ClientOperation bad = read(9, 0, 1);
   bad.key = 1;
   hard.push_back(bad);
-  CHECK(check_linearizable(hard, 1000).answer == Linearizability::no);
+  CHECK(check_linearizable(hard, {1000}).answer == Linearizability::no);
+}
+
+TEST_CASE("no budget for the explanation moves the blame to a later operation") {
+  for (std::int64_t writes = 4; writes <= 12; ++writes) {
+    // The refused cas keeps the search from pruning the orders of the writes.
+    Operations all;
+    for (std::int64_t i = 0; i < writes; ++i) all.push_back(write(10 + i, 0, 10));
+    all.insert(all.end(),
+               {cas(77, 78, false, 11, 12), write(1, 20, 21), write(2, 30, 31), read(1, 40, 41)});
+    const Time stale = all.back().returned;
+    for (const bool goes_on : {false, true}) {
+      if (goes_on) all.insert(all.end(), {write(3, 50, 51), read(3, 60, 61)});
+      for (const std::uint64_t explanation : {0U, 3'000U, 12'000U}) {
+        CAPTURE(writes);
+        CHECK(check_linearizable(all, {budget, explanation}).at == stale);
+      }
+    }
+  }
 }
 
 TEST_CASE("many operations that are open at once are checked") {
@@ -363,7 +386,7 @@ TEST_CASE("operations that failed, or that the model does not define, are left o
   ClientOperation failed = write(2, 20, 30);
   failed.outcome = Completion::fail;
   Operations history{write(1, 0, 10), failed, op(Operation::work, 20, 30), read(1, 40, 50)};
-  CHECK(check_linearizable(history, budget).succeeded == 2);
+  CHECK(check_linearizable(history, {budget}).succeeded == 2);
   CHECK(linearizable(history));
   history.back().result = 2;
   CHECK(!linearizable(history));
@@ -453,9 +476,9 @@ TEST_CASE("a long history of unique writes takes few steps") {
     if (i % 50 == 0) history.push_back(unknown(write(1'000'000 + i, 10 * i, 0)));
   }
   // Each read may come after the next write has begun.
-  CHECK(check_linearizable(history, two_for_each).answer == Linearizability::yes);
+  CHECK(check_linearizable(history, {two_for_each}).answer == Linearizability::yes);
   history[20'001].result = 3;
-  CHECK(check_linearizable(history, two_for_each).answer == Linearizability::no);
+  CHECK(check_linearizable(history, {two_for_each}).answer == Linearizability::no);
 }
 
 }  // namespace ballast::linearizable_test

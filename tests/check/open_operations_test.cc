@@ -48,7 +48,7 @@ Operations correct_history(Stream& random, bool with_cas) {
 }
 
 bool holds(const Operations& operations) {
-  return check_linearizable(operations, 1'000'000, model).answer == Linearizability::yes;
+  return check_linearizable(operations, {1'000'000}, model).answer == Linearizability::yes;
 }
 
 // Judges and shortens the history every few operations, as a run does. Returns the operations that

@@ -209,6 +209,23 @@ class Verdicts(SweepCase):
         self.assertEqual(self.summary()["inconclusive"], 3)
         self.assertNotRegex(self.summary()["claim"], r"\d")
 
+    def test_a_hard_history_gets_the_whole_budget_only_from_the_printed_command(self):
+        (self.folder / "hard.json").write_text(json.dumps({
+            "nodes": {"server": {"count": 3, "algorithm": "raft",
+                                 "config": {"machine": "counter", "deduplicate": False}}},
+            "duration": "3s", "check": [{"linearizable": "counter"}],
+            "workload": {"clients": 3, "keys": 1, "arrivals": {"poisson": "300/s"},
+                         "operations": {"read": 1, "add": 10}, "timeout": "100ms",
+                         "retry_after": "50ms"}}))
+
+        def budget_in(text):
+            return int(re.search(r"budget\s+of\s+([\d,]+)", text)[1].replace(",", ""))
+        swept = self.sweep("hard.json", "--profile", "default", "--seeds", "1..80",
+                           "--shrink", "0s", code=None)
+        single = self.ballast(*re.search(r"ballast (run .*)", swept)[1].split(), code=None)
+        self.assertLess(budget_in(swept), 1_000_000)
+        self.assertTrue(single.returncode != 2 or budget_in(single.stdout) == 2_000_000)
+
     def test_too_few_runs_are_inconclusive(self):
         self.sweep(self.small, "--seeds", "1..9", "--min-runs", "10", "--out", "out", code=2)
         self.assertEqual([self.summary()[key] for key in ("verdict", "held", "min_runs")],

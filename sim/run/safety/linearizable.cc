@@ -257,15 +257,44 @@ class LinearizableCheck final : public RunCheck {
   }
 
   LinearizabilityResult search_for_valid_order(const Store& store, Operations operations) const {
-    return search_for_valid_order(store, std::move(operations), options_.budget);
+    return search_for_valid_order(store, std::move(operations), verdict_budget());
   }
   LinearizabilityResult search_for_valid_order(const Store& store, Operations operations,
                                                std::uint64_t budget) const {
     const NodeNames names = run_.scenario.node_names();
     if (promises_weaker_model(store))
       return check_consistency(std::move(operations), store.promise, budget, model_, names);
-    return check_linearizable(std::move(operations), budget, model_, names,
+    return check_linearizable(std::move(operations), {budget, explanation_budget()}, model_, names,
                               run_.observer.downtimes());
+  }
+
+  // Returns a number of search steps that take about as long as the run has. A step costs a
+  // fraction of an event. The events of programs are far dearer, so those runs can afford the whole
+  // budget.
+  std::uint64_t steps_like_own_cost() const {
+    constexpr std::uint64_t steps_per_event = 4;
+    constexpr std::uint64_t least = 50'000;
+    const auto has_program = [](const NodeGroup& group) { return bool(group.program); };
+    if (std::ranges::any_of(run_.scenario.groups, has_program)) return options_.budget;
+    return std::min(options_.budget, least + steps_per_event * run_.world.counters().events);
+  }
+  // A user who has set a budget wants to see it spent.
+  std::uint64_t verdict_budget() const {
+    const bool is_limited = run_.demands.limits_search && options_.budget == Linearizable{}.budget;
+    return is_limited ? steps_like_own_cost() : options_.budget;
+  }
+  // Once a violation is certain, only its name and its explanation are at stake. Their budgets do
+  // not depend on `limits_search`, so that a replay tells a failure as its sweep has.
+  std::uint64_t explanation_budget() const {
+    const std::uint64_t usual = SearchBudget{}.explanation;
+    return run_.demands.stands_alone ? usual : std::min(usual, steps_like_own_cost() / 4);
+  }
+  // A bisection makes a dozen such searches. Each has a few steps for each operation, so that a
+  // long history can still be traversed.
+  std::uint64_t naming_budget(const Operations& operations) const {
+    constexpr std::uint64_t steps_per_operation = 4;
+    return (run_.demands.stands_alone ? options_.budget / 5 : steps_like_own_cost() / 8) +
+           steps_per_operation * operations.size();
   }
 
   void report_result(const Store& store, Operations operations, LinearizabilityResult result) {
@@ -282,6 +311,8 @@ class LinearizableCheck final : public RunCheck {
           store, {"no_read_after_write",
                   "no read succeeded after a write of its key; ask for both, with few keys"});
     }
+    if (result.answer == Linearizability::unknown && verdict_budget() < options_.budget)
+      result.sentence += ". A single run searches longer than a run of a sweep";
     if (result.answer == Linearizability::unknown)
       report_.reasons.push_back(
           Note("consistency_undecided", result.sentence.text()).with("check", property_of(store)));
@@ -343,15 +374,9 @@ class LinearizableCheck final : public RunCheck {
         repeated.push_back({&op, found->second});
     }
     if (repeated.empty()) return;
-    // If the store may repeat updates, this search decides the verdict and gets the whole budget.
-    // Otherwise only the name of the violation is at stake. A part of the budget must then do, with
-    // a few steps for each operation so that a long history can still be traversed.
-    constexpr std::uint64_t budget_divisor = 5;
-    constexpr std::uint64_t steps_per_operation = 4;
+    // If the store may repeat updates, this search decides the verdict.
     const std::uint64_t budget =
-        store.repeater != nullptr
-            ? options_.budget
-            : options_.budget / budget_divisor + steps_per_operation * operations.size();
+        store.repeater != nullptr ? verdict_budget() : naming_budget(operations);
     if (explain_by_log(store, operations, repeated, budget, result)) return;
     const LinearizabilityResult lenient =
         search_for_valid_order(store, with_repeats(operations, repeated), budget);

@@ -173,6 +173,10 @@ Result sweep_result(const SweepResult& sweep, const std::string& result_path, bo
       .verdict = sweep.verdict(),
       .explanation = failure_lines(sweep, result_path, consent_flags),
       .next = {{"results", visible(result_path)}, {"page", visible(result_path) + "/report.html"}}};
+  if (const std::optional<ExampleRun>& first = sweep.sum().first_inconclusive) {
+    const SweepCell& cell = plan.cells[first->run % plan.cells.size()];
+    result.next.push_back({"inconclusive", run_command(cell, first->seed) + consent_flags});
+  }
   // Random faults are there to find bugs, and their outages say little about the system.
   const bool reports_outages = !plan.has_random_faults() && sweep.sum().had_faults_or_failures();
   const std::string extremes = extremes_sentence(sweep);
