@@ -180,6 +180,20 @@ TEST_CASE("real time orders two transactions whatever is called and returns betw
   }
 }
 
+TEST_CASE("all reads that begin after two concurrent writes agree on their order") {
+  Stream random(1, Purpose::operation, 0);
+  for (int round = 0; round < 100; ++round) {
+    std::vector<Spoken> all{{0, "[:w :x 1]", 1, 3}, {1, "[:w :x 2]", 2, 4}};
+    for (const int value : {1, 2, 1}) {
+      const auto begin = 5 + static_cast<std::int64_t>(random.below(5));
+      all.push_back({static_cast<int>(all.size()), "[:r :x " + std::to_string(value) + "]", begin,
+                     begin + 1 + static_cast<std::int64_t>(random.below(10))});
+    }
+    INFO(edn_of(all));
+    REQUIRE_FALSE(anomalies(all, TransactionModel::rw_register).empty());
+  }
+}
+
 TEST_CASE("anomalies without a cycle: internal, garbage, duplicates, incompatible orders") {
   CHECK(anomalies({{0, "[:append :x 1] [:r :x []]", 1, 2}}).count("internal") == 1);
   CHECK(anomalies({{0, "[:w :x 1] [:r :x 2]", 1, 2}, {1, "[:w :x 2]", 1, 2}}, reg)
