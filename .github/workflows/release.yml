@@ -1,6 +1,5 @@
-# Publishes a release for a tag such as v0.3.0: the packages with their checksums, and the guide on
-# GitHub Pages. Once: in the repository's settings, make "GitHub Actions" the source of Pages, and
-# let tags v* deploy to the environment github-pages.
+# Publishes a release for a tag such as v0.4.0: the packages with their checksums, and the guide on
+# GitHub Pages. ../CONTRIBUTING.md says what the repository needs for that.
 name: release
 on:
   push:
@@ -16,6 +15,9 @@ jobs:
     container: debian:12
     timeout-minutes: 60
     steps:
+      # Without Git, the checkout is a plain copy, and `sweep --emit github` knows no repository.
+      - name: Install Git
+        run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
       - uses: actions/checkout@v4
       - name: The tag must match the version and the change log
         run: |
@@ -24,8 +26,10 @@ jobs:
             echo "::error::The tag is $GITHUB_REF_NAME, but CMakeLists.txt says $version."
             exit 1
           fi
-          sed -n "/^## $version\$/,/^## /{/^## /!p}" \
-            scenarios/guide/reference/changelog.md >notes.md
+          # The notes are shown outside the repository, so their links must be absolute.
+          folder=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/scenarios/guide/reference
+          sed -n "/^## $version\$/,/^## /{/^## /!p}" scenarios/guide/reference/changelog.md |
+            sed -E "s|\]\(#|](changelog.md#|g; s|\]\(([^):]+)\)|]($folder/\1)|g" >notes.md
           if [[ ! -s notes.md ]]; then
             echo "::error::scenarios/guide/reference/changelog.md has no section $version."
             exit 1
@@ -35,6 +39,8 @@ jobs:
           scripts/setup --test --plot --release
           scripts/ballast --version
           ctest --test-dir build/release --output-on-failure -R '/(fingerprints.sh|release.py)$'
+          build/release/ballast sweep scenarios/guide/first.json --emit github |
+            grep -F "uses: $GITHUB_REPOSITORY/"
       - name: Pack
         run: |
           cpack --config build/release/CPackConfig.cmake -B build/packages

@@ -10,6 +10,7 @@ import urllib.parse
 import xml.etree.ElementTree
 
 import pytest
+import yaml
 
 import simulator
 from github_job import Job
@@ -142,6 +143,22 @@ class Release(unittest.TestCase):
         for name in (f"{self.prefix.name}.tar.gz", self.deb.name):
             self.assertIn(re.sub("x86_64.*|a(arch|md|rm)64.*", "", name),
                           (guide / "how-to/install.md").read_text("utf-8"))
+
+    def test_the_notes_of_a_release_link_to_files_of_its_tag(self):
+        workflow = yaml.safe_load((ROOT / ".github/workflows/release.yml").read_text("utf-8"))
+        job = Job(self.user.home, "cache")
+        for name in ("CMakeLists.txt", "scenarios"):
+            (job.workspace / name).symlink_to(ROOT / name)
+        job.environment |= {"GITHUB_SERVER_URL": "https://host", "GITHUB_REPOSITORY": "a/b",
+                            "GITHUB_REF_NAME": f"v{self.version}"}
+        job.play_steps(step for step in workflow["jobs"]["build"]["steps"]
+                       if ">notes.md" in step.get("run", ""))
+        self.assertFalse(job.has_failed, job.log)
+        links = re.findall(r"\]\(([^)#]*)", (job.workspace / "notes.md").read_text("utf-8"))
+        self.assertTrue(links)
+        for link in links:
+            before, _, path = link.partition(f"/blob/v{self.version}/")
+            self.assertEqual([before, (ROOT / path).is_file()], ["https://host/a/b", True], link)
 
     @on_debian_12
     def test_the_notices(self):
