@@ -133,8 +133,10 @@ class Release(unittest.TestCase):
              "lib/cmake/ballast/ballast-config.cmake", "include/ballast/sim/protocol/step.h",
              *(f"share/ballast/scenarios/{name}" for name in files(ROOT / "scenarios")
                if not name.startswith("external/"))}, shipped)
+        # A clone in /src must not be found in the paths of other projects.
+        source = re.compile(re.escape(os.fsencode(ROOT / "sim")) + b"/(?:base|kernel|protocol)/")
         self.assertEqual([name for name in shipped
-                          if os.fsencode(ROOT / "sim") in (self.prefix / name).read_bytes()], [])
+                          if source.search((self.prefix / name).read_bytes())], [])
 
     def test_the_change_log_and_the_installation_name_this_version(self):
         guide = self.documents / "scenarios/guide"
