@@ -7,7 +7,7 @@ thread_local std::uint64_t units_of_thread = 0;
 
 }  // namespace
 
-void count_work(std::uint64_t units) { units_of_thread += units; }
+void count_work(std::uint64_t more) { units_of_thread += more; }
 
 WorkMeter::WorkMeter() : units_before_(units_of_thread) {}
 
