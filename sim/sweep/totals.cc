@@ -220,6 +220,7 @@ void CellTotals::add(const SweepRow& row) {
     Histogram one;
     one.record(row.longest_outage->downtime());
     add_outages(one, ExampleRun{row.run, row.seed, {}, {}});
+    rounded_outages.record(rounded_up_outage(row.longest_outage->downtime()));
     runs_ending_in_outage += row.ends_in_outage;
   }
   if (row.recovery) recoveries.record(*row.recovery);
@@ -255,6 +256,15 @@ void CellTotals::add_goals_and_tallies(const SweepRow& row) {
   }
   for (const CommandTally& each : row.tallies.commands)
     add_goal(each.command + " succeeds", each.passes);
+}
+
+Duration rounded_up_outage(Duration outage) {
+  for (Duration power{1}; power <= Duration::max() / 10; power = power * 10) {
+    for (const int digit : {1, 2, 5}) {
+      if (power * digit >= outage) return power * digit;
+    }
+  }
+  return Duration::max();
 }
 
 void CellTotals::add_outages(const Histogram& more, const std::optional<ExampleRun>& worst) {
@@ -305,6 +315,7 @@ void CellTotals::add(const CellTotals& other) {
   metrics.add(other.metrics);
   failovers.add(other.failovers);
   add_outages(other.outages, other.worst_outage);
+  rounded_outages.add(other.rounded_outages);
   runs_ending_in_outage += other.runs_ending_in_outage;
   runs_ending_in_failover += other.runs_ending_in_failover;
   recoveries.add(other.recoveries);

@@ -159,6 +159,10 @@ struct CellTotals {
   MetricTotals metrics;  // The order is that of SweepPlan::metrics.
   Histogram failovers;
   Histogram outages;  // Each run contributes its longest outage.
+  // This has the same outages after rounded_up_outage(). The buckets of `outages` do not end at
+  // round numbers, so it cannot tell 20 s from 20.1 s, which is just where a fault of 20 s puts
+  // them.
+  Histogram rounded_outages;
   std::uint64_t runs_ending_in_outage = 0;
   std::uint64_t runs_ending_in_failover = 0;
   std::optional<ExampleRun> worst_outage;
@@ -215,6 +219,7 @@ struct CellTotals {
              field("with_idle_faults", &CellTotals::runs_with_idle_faults).needed(),
              field("failovers", &CellTotals::failovers).needed(),
              field("outages", &CellTotals::outages).needed(),
+             field("rounded_outages", &CellTotals::rounded_outages).needed(),
              field("final_outages", &CellTotals::runs_ending_in_outage).needed(),
              field("open_failovers", &CellTotals::runs_ending_in_failover).needed(),
              field("worst_outage", &CellTotals::worst_outage).needed(),
@@ -326,5 +331,8 @@ void write_json(JsonWriter& w, const Histogram& histogram);
 bool read(const Value& v, Histogram& out, Reader& r, const Limits& limits = {});
 void write_json(JsonWriter& w, const OverRuns& runs);
 bool read(const Value& v, OverRuns& out, Reader& r, const Limits& limits = {});
+
+// Returns the first of 1, 2, 5, 10, 20, 50 ns and so on that is at least this long.
+Duration rounded_up_outage(Duration outage);
 
 }  // namespace ballast

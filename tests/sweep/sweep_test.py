@@ -226,6 +226,13 @@ class Verdicts(SweepCase):
         self.assertLess(budget_in(swept), 1_000_000)
         self.assertTrue(single.returncode != 2 or budget_in(single.stdout) == 2_000_000)
 
+    def test_an_outage_just_beyond_a_round_number_is_in_the_next_range(self):
+        self.sweep(self.small, "--seeds", "1..3", "--out", "out", "--set", "duration=30s",
+                   "--set", 'nodes.server={"count": 1, "algorithm": "echo"}',
+                   "--set", 'workload={"arrivals": {"poisson": "500/s"}}',
+                   "--set", 'faults=[{"at": "1s", "crash": 1, "for": "20020ms"}]', code=None)
+        self.assertEqual(self.summary()["outages"], [{"range": "20s to 50s", "runs": 3}])
+
     def test_too_few_runs_are_inconclusive(self):
         self.sweep(self.small, "--seeds", "1..9", "--min-runs", "10", "--out", "out", code=2)
         self.assertEqual([self.summary()[key] for key in ("verdict", "held", "min_runs")],

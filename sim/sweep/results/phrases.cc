@@ -257,14 +257,6 @@ GridTable grid_of(const SweepResult& result) {
   return grid;
 }
 
-// Returns the upper bound of the bucket with this index, which begins at `low`. The bounds follow
-// the series 1, 2, 5, 10, 20, 50 ns, and so on.
-Duration outage_bucket_end(std::uint64_t bucket, Duration low) {
-  if (low > Duration::max() / 5) return Duration::max();  // The product below could overflow.
-  const bool is_from_two_to_five = bucket % 3 == 1;
-  return is_from_two_to_five ? low * 5 / 2 : low * 2;
-}
-
 // Returns the successful requests per second, rounded to one decimal.
 ResultCell throughput_cell(const Requests& requests) {
   const std::int64_t tenths = static_cast<std::int64_t>(requests.throughput.milli() + 50) / 100;
@@ -460,9 +452,9 @@ ResultTable outage_table(const CellTotals& totals) {
   ResultTable table{"outages"};
   Duration low{1};
   std::uint64_t runs_up_to_low = 0;
-  for (std::uint64_t bucket = 0; runs_up_to_low < totals.outages.count(); ++bucket) {
-    const Duration high = outage_bucket_end(bucket, low);
-    const std::uint64_t runs = totals.outages.count_up_to(high) - runs_up_to_low;
+  while (runs_up_to_low < totals.rounded_outages.count() && low < Duration::max()) {
+    const Duration high = rounded_up_outage(low + Duration{1});
+    const std::uint64_t runs = totals.rounded_outages.count_up_to(high) - runs_up_to_low;
     if (runs > 0) {
       const std::string range = formatted("{} to {}", to_text(low), to_text(high));
       table.rows.push_back({{"range", "longest outage", range}, {"runs", "runs", runs}});
