@@ -19,10 +19,12 @@ class SweepProgressLine final : public ProgressDisplay {
 
   void update(const SweepProgress& progress) override {
     if (!line_.is_due(progress.milliseconds)) return;
-    std::string text = formatted("{} of {} runs, {}/s, {} events/s, {} violated",
+    const std::uint64_t per_minute = progress.new_runs * 60'000 / progress.milliseconds;
+    const std::string pace =
+        per_minute < 600 ? with_commas(per_minute) + "/min" : with_commas(per_minute / 60) + "/s";
+    std::string text = formatted("{} of {} runs, {}, {} events/s, {} violated",
                                  with_commas(progress.runs), with_commas(progress.planned_runs),
-                                 with_commas(progress.new_runs * 1000 / progress.milliseconds),
-                                 with_commas(progress.events * 1000 / progress.milliseconds),
+                                 pace, with_commas(progress.events * 1000 / progress.milliseconds),
                                  with_commas(progress.violated));
     if (progress.oldest_run_age_ms >= slow_run_ms) {
       text += formatted("; seed {} has run for {} s", progress.oldest_run_seed,
