@@ -201,15 +201,17 @@ class ComparisonReport {
 
   // Says in which other metrics that the user has named the best value is significantly worse.
   // Failed requests have a sentence of their own.
-  std::string trade_offs(const MetricComparison& deciding) const {
+  std::string trade_offs(const MetricComparison& deciding, bool is_first_drawback) const {
     std::vector<std::string> parts;
     for (const Metric& metric : asked_) {
       if (metric.name == deciding.metric.name || metric.is_share_of_failures()) continue;
       if (std::string part = drawback_of(deciding.best, all_.of(metric.name)); !part.empty())
         parts.push_back(std::move(part));
     }
-    return parts.empty() ? ""
-                         : formatted("But it is significantly worse in {}.", enumerated(parts));
+    return parts.empty()
+               ? ""
+               : formatted("{} significantly worse in {}.",
+                           is_first_drawback ? "But it is" : "It is also", enumerated(parts));
   }
 
   // A closed loop sends few requests into an outage, so a setting that freezes all its clients can
@@ -266,15 +268,16 @@ class ComparisonReport {
                   is_failures || all_.variants[best].requests.failed.count() == 0
                       ? ""
                       : formatted(", and {} failed", failed_text(best)));
-    return {joined({lead, about("That beats {}.", beaten),
-                    about("Its lead over {} is not significant.", level),
-                    level.empty() ? "" : lack_of_seeds(compared),
-                    about("But it fails significantly more than {}.", safer), trade_offs(compared),
-                    about("A violation rules out {}.", violated),
-                    about("The runs of {} have no such value.", unknown)},
-                   " "),
-            wins ? std::optional(names_[best]) : std::nullopt,
-            wins ? guardrail_warnings(best) : std::vector<Note>{}};
+    return {
+        joined({lead, about("That beats {}.", beaten),
+                about("Its lead over {} is not significant.", level),
+                level.empty() ? "" : lack_of_seeds(compared),
+                about("But it fails significantly more than {}.", safer),
+                trade_offs(compared, safer.empty()), about("A violation rules out {}.", violated),
+                about("The runs of {} have no such value.", unknown)},
+               " "),
+        wins ? std::optional(names_[best]) : std::nullopt,
+        wins ? guardrail_warnings(best) : std::vector<Note>{}};
   }
 
   const GridAxis& axis_;

@@ -238,16 +238,22 @@ std::string objective_headline(const Curves& curves) {
     return formatted("{} has no value in these runs, so the objective cannot be judged.", metric);
   if (loads[best] == 0) return formatted("No measured load meets {}.", objective);
   std::vector<std::string> level;
-  for (const std::size_t line : highest_of(intervals)) {
-    if (line != best)
-      level.push_back(formatted("{} ({})", curves.labels[line], rate_text(loads[line])));
+  std::vector<std::string> beaten;
+  const std::vector<std::size_t> highest = highest_of(intervals);
+  for (std::size_t line = 0; line < loads.size(); ++line) {
+    if (line == best) continue;
+    const std::string load = loads[line] > 0 ? rate_text(loads[line]) : "no confirmed load";
+    (std::ranges::count(highest, line) > 0 ? level : beaten)
+        .push_back(formatted("{} ({})", curves.labels[line], load));
   }
+  const std::string others = beaten.size() > 4 ? first_few(beaten, 3) : enumerated(beaten);
   const bool is_last =
       curves.lines[best].confirmed->point.load == curves.lines[best].points.back().load;
-  return formatted("{} carries {}{}{} within {}{}.", curves.labels[best],
+  return formatted("{} carries {}{}{} within {}{}.{}", curves.labels[best],
                    loads.size() > 1 ? "the most load, " : "", is_last ? "at least " : "",
                    rate_text(loads[best]) + (loads.size() > 1 ? "," : ""), objective,
-                   level.empty() ? "" : formatted(", tied with {}", enumerated(level)));
+                   level.empty() ? "" : formatted(", tied with {}", enumerated(level)),
+                   beaten.empty() ? "" : formatted(" That beats {}.", others));
 }
 
 std::string curve_headline(const Curves& curves) {
