@@ -53,7 +53,7 @@ Sentence invoked_words(const Invoked& f) {
     case Operation::work:
       return words;
   }
-  return words += Sentence(" {} with the keys {} and {}", f.value, f.key, f.expected);
+  return words += Sentence(" with key {}, other_key {} and value {}", f.key, f.expected, f.value);
 }
 
 // The fact does not name the operation, and one without a result, such as a write, has the value 0.

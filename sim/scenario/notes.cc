@@ -262,7 +262,8 @@ void note_custom_operations(const Scenario& s, const Notes& notes) {
 void note_keys(const Workload& workload, const Notes& notes) {
   const auto* replay = std::get_if<Replay>(&workload.arrivals);
   const auto has_key = [](const ReplayedRequest& each) { return each.key.has_value(); };
-  if (workload.operations.propose == workload.operations.total()) {
+  if (workload.operations.propose > 0 &&
+      workload.operations.propose == workload.operations.total()) {
     notes.unused({"keys", "popularity"}, "propose takes no key");
   } else if (workload.keys == 1) {
     notes.unused({"popularity"}, "keys is 1");
