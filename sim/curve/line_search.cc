@@ -227,6 +227,11 @@ void LineSearch::order(OfferedLoad load, Measured next, std::uint64_t runs) {
   planned_[load] = std::move(next);
 }
 
+bool LineSearch::want_both(OfferedLoad first, OfferedLoad second, Effort effort) {
+  const bool wants_first = want(first, effort);
+  return want(second, effort) || wants_first;
+}
+
 bool LineSearch::want(OfferedLoad load, Effort effort) {
   if (planned_.contains(load)) return true;
   Measured next{effort, {requests_for(load, effort), false, InOverload::gives_up}, {}, {}};
@@ -346,9 +351,8 @@ bool LineSearch::look_higher(const Around& known) {
   if (guess == 0 || guess > most) return want(on_ladder(most), one_run);
   // A resource that is nearly full may be one that batches. Small steps would then take long.
   if (guess * 3 < top.load.milli * 4)
-    return want(moved(top.load, interval_steps), one_run) |
-           want(on_ladder(2 * top.load.milli), one_run);
-  return want(moved({guess}, -2), one_run) | want(moved({guess}, 1), one_run);
+    return want_both(moved(top.load, interval_steps), on_ladder(2 * top.load.milli), one_run);
+  return want_both(moved({guess}, -2), moved({guess}, 1), one_run);
 }
 
 // Orders loads between the last true and the first false one, if those are far apart.
@@ -361,7 +365,7 @@ bool LineSearch::split_gap(const Boundary& boundary, const Around& known) {
     for (const std::uint64_t guess : {high.throughput, guess_capacity(low)}) {
       const OfferedLoad below = moved({guess}, -2), above = moved({guess}, 1);
       if (moved(low.load, interval_steps) < above && below < moved(high.load, -1))
-        return want(below, one_run) | want(std::min(above, high.load), one_run);
+        return want_both(below, std::min(above, high.load), one_run);
     }
   }
   // Further runs have overturned the answer at one end, so the boundary has moved just beyond it.
@@ -371,8 +375,7 @@ bool LineSearch::split_gap(const Boundary& boundary, const Around& known) {
     return want(at_low < at_high ? moved(high.load, -steps) : moved(low.load, steps),
                 boundary.effort);
   }
-  return want(moved(low.load, gap / 3), boundary.effort) |
-         want(moved(high.load, -gap / 3), boundary.effort);
+  return want_both(moved(low.load, gap / 3), moved(high.load, -gap / 3), boundary.effort);
 }
 
 // A maximum rises with the length of the runs, so longer ones would only push its boundary down.
@@ -419,8 +422,8 @@ bool LineSearch::narrow(Boundary& boundary) {
   boundary.effort = std::max(
       {boundary.effort, least_effort(low), &boundary == &objective_ ? all_runs : few_runs});
   const std::int64_t gap = step_of(high) - step_of(low);
-  if (gap > 1) return want(moved(low, 1), boundary.effort) | want(moved(high, -1), boundary.effort);
-  if (want(low, boundary.effort) | want(high, boundary.effort)) return true;
+  if (gap > 1) return want_both(moved(low, 1), moved(high, -1), boundary.effort);
+  if (want_both(low, high, boundary.effort)) return true;
   if (want_clear_neighbours(boundary, known)) return true;
   if (!has_gap) boundary.is_imprecise = !is_clear(inner.point.*boundary.claim);
   if (!boundary.is_imprecise && !has_collapsed(known)) return false;
@@ -451,7 +454,7 @@ bool LineSearch::want_clear_neighbours(Boundary& boundary, const Around& known) 
     if (down + up == 0 || spare_steps < 0) break;
     const OfferedLoad lowest = moved(bottom->point.load, -down),
                       highest = moved(top->point.load, up);
-    if (want(lowest, boundary.effort) | want(highest, boundary.effort)) return true;
+    if (want_both(lowest, highest, boundary.effort)) return true;
     bottom = &measured_.at(lowest);
     top = &measured_.at(highest);
   }
@@ -470,8 +473,8 @@ bool LineSearch::find_clear_ends(const Boundary& boundary, const Around& known) 
     }
     return false;
   };
-  return look(*known.last_true, -1, known.clearly_true) |
-         look(*known.first_false, 1, known.clearly_false);
+  const bool wants_lower = look(*known.last_true, -1, known.clearly_true);
+  return look(*known.first_false, 1, known.clearly_false) || wants_lower;
 }
 
 // Runs as many fresh seeds again at the load that would be promised. They join its point. If that

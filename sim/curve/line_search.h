@@ -109,6 +109,8 @@ class LineSearch {
   void order(OfferedLoad load, Measured next, std::uint64_t runs);
   // Measures the load with this effort, unless it has had as much. Returns whether it will.
   bool want(OfferedLoad load, Effort effort);
+  // Wants both in this order, and returns whether either needs runs.
+  bool want_both(OfferedLoad first, OfferedLoad second, Effort effort);
   bool may_grow(const Measured& measured, std::uint64_t max_events) const;
 
   // --- The ladder ---
