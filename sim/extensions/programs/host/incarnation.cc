@@ -137,6 +137,12 @@ std::string HostedIncarnation::excuse(const std::string& failure,
   return gaps.empty() ? "" : formatted(": it had asked in vain for {}, and then {}", gaps, failure);
 }
 
+void HostedIncarnation::throw_if_excused(const ProgramError& error) const {
+  if (error.rule != program_ended || is_stop(error)) return;
+  const std::string detail = excuse("it ended" + error.ending, error.quote);
+  if (!detail.empty()) throw ProgramError{not_covered, detail};
+}
+
 bool HostedIncarnation::is_stop(const ProgramError& error) const {
   return is_stopping_ && error.rule == program_ended && !error.has_crashed();
 }

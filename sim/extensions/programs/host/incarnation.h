@@ -44,6 +44,8 @@ class HostedIncarnation {
   // If a gap may have caused a failure, returns the detail of an error that leaves the run
   // inconclusive. Otherwise the result is empty. `failure` is a clause, such as "it ended".
   std::string excuse(const std::string& failure, std::string_view last_words) const;
+  // If the error is an end that a gap may have caused, throws one that leaves the run inconclusive.
+  void throw_if_excused(const ProgramError& error) const;
   // Ends the step: writes the incarnation's own effects into an open array.
   void write_effects(JsonWriter& effects);
   // Writes the member "report" of the answer, if the step has added to that.

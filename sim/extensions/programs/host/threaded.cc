@@ -44,10 +44,7 @@ class ThreadedChannel final : public Channel {
     return answer_;
   } catch (const ProgramError& error) {
     log_ = incarnation_ ? take_log() : "";
-    if (incarnation_ && error.rule == program_ended && !incarnation_->is_stop(error)) {
-      const std::string excuse = incarnation_->excuse("it ended" + error.ending, error.quote);
-      if (!excuse.empty()) throw ProgramError{not_covered, excuse};
-    }
+    if (incarnation_) incarnation_->throw_if_excused(error);
     throw;
   }
 

@@ -124,6 +124,7 @@ class NodeIncarnation {
 
   // Returns the whole lines that the node has written, also if it exits after SIGTERM.
   std::string run() try { return program_.run(); } catch (const ProgramError& error) {
+    program_.throw_if_excused(error);
     if (!program_.accept_as_stop(error)) throw;
     has_exited_ = true;
     const std::string output = program_.take_output();
@@ -246,7 +247,10 @@ class Bridge final : public external::Channel {
       log_.clear();
       return answer_ = incarnation_->cache();
     } else {
-      if (kind == "boot") incarnation_.emplace(launch_, options_, event);
+      if (kind == "boot") {
+        incarnation_.emplace(launch_, options_, event);
+        incarnation_->program().note_ready();  // Only time tells which gaps a node has survived.
+      }
       incarnation_->handle(event, w.key("effects").begin_array());
       incarnation_->write_members(w.end_array());
       log_ = incarnation_->take_log();
