@@ -27,7 +27,8 @@ jobs:
             exit 1
           fi
           # The notes are shown outside the repository, so their links must be absolute.
-          folder=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/scenarios/guide/reference
+          tree=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME
+          folder=$tree/scenarios/guide/reference
           sed -n "/^## $version\$/,/^## /{/^## /!p}" scenarios/guide/reference/changelog.md |
             sed -E "s|\]\(#|](changelog.md#|g; s|\]\(([^):]+)\)|]($folder/\1)|g" >notes.md
           if [[ ! -s notes.md ]]; then
