@@ -220,7 +220,8 @@ def cpp_case():
     bug = simulator.ROOT / "scenarios/bugs/raft_vote_not_persisted.json"
     simulator.ballast("run", bug, "--out", "out")
     fingerprint = json.loads(pathlib.Path("out/summary.json").read_text())["fingerprint"]
-    return fingerprint, "--until violation", "frame", "Raft::on_message"
+    # Without debug information gdb names the class. With clang's line tables it names the file.
+    return fingerprint, "--until violation", "frame", r"Raft::on_message|on_message .*raft\.cc"
 
 
 def hosted_case(language, function):
@@ -273,12 +274,12 @@ def test_a_run_reaches_its_fingerprint_after_a_breakpoint_beyond_its_timeout(fol
 
 @pytest.mark.nightly
 @pytest.mark.needs("raft")
-def test_a_breakpoint_outlasts_the_watchdog_of_handlers(folder, monkeypatch):
+def test_a_breakpoint_outlasts_the_watchdog_of_handlers(folder):
     """That watchdog is the last to fire, after ten minutes."""
     sessions = []
     for number, case in enumerate(CASES):
         (folder / str(number)).mkdir()
-        monkeypatch.chdir(folder / str(number))
+        os.chdir(folder / str(number))
         sessions.append(start_debugging(folder / str(number), case, 620, as_stranger=False))
     with concurrent.futures.ThreadPoolExecutor(len(sessions)) as pool:
         list(pool.map(lambda debug: debug(), sessions))
