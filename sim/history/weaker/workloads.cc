@@ -63,7 +63,8 @@ class Bank {
     for (const Word each : history_.values.elements(balances)) {
       const std::vector<Word> pair = history_.values.elements(each);
       const auto place = static_cast<Word>(accounts.size());
-      accounts.push_back(pair.size() == 2 ? Account{pair[0], pair[1]} : Account{place, each});
+      const bool is_pair = Values::is_list(each) && pair.size() == 2;  // and not two characters
+      accounts.push_back(is_pair ? Account{pair[0], pair[1]} : Account{place, each});
     }
     return accounts;
   }

@@ -296,7 +296,8 @@ class Workloads(Foreign):
                 ("register", operation(0, "write", 7) + read("7")),
                 ("append-list", operation(0, "append", 7) + read(7)),
                 ("queue", operation(0, "enqueue", 7) + operation(1, "dequeue", None, [7])),
-                ("bank", read([10, 90]) + read(100)), ("bank", read([10, "90"]))]:
+                ("bank", read([10, 90]) + read(100)), ("bank", read([10, "90"])),
+                ("bank", read([10, "x"]))]:
             with self.subTest(model=model, history=history):
                 self.assertIn(self.check(model, history, code=None).returncode, (1, 65))
         self.check("set", added + added + read([7]))
