@@ -51,7 +51,6 @@ struct CapacityGain {
 struct ConfirmedLoad {
   CurvePoint point;
   std::string fresh_seeds;
-  std::optional<OfferedLoad> clear_miss;  // This is the next load that clearly misses it.
 };
 
 // Says where the longest runs have not been enough for CurveOptions::precision.
@@ -69,6 +68,8 @@ struct CurveLine {
   bool is_saturated = false;
   std::optional<LoadInterval> capacity_interval;  // Only a saturated line has one.
   std::optional<ConfirmedLoad> confirmed;
+  // The lightest load that clearly misses the objective, above all that seem to meet it.
+  std::optional<CurvePoint> clear_miss;
   Imprecision imprecision;
   // This is not 0 if retries make the system collapse by chance. The capacity then holds only for
   // about this many requests, and the confirmed load stays at least the headroom below it.

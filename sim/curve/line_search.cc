@@ -677,11 +677,10 @@ CurveLine LineSearch::line() const {
   const Around within = around(objective_);
   if (const Measured* best = within.clearly_true; best != nullptr && best->has_fresh_seeds) {
     const std::uint64_t runs = best->runs.size();
-    line.confirmed = {
-        best->point, formatted("{}..{}", seed_of_run(runs / 2), seed_of_run(runs - 1)), {}};
-    if (within.clearly_false != nullptr)
-      line.confirmed->clear_miss = within.clearly_false->point.load;
+    line.confirmed = {best->point,
+                      formatted("{}..{}", seed_of_run(runs / 2), seed_of_run(runs - 1))};
   }
+  if (within.clearly_false != nullptr) line.clear_miss = within.clearly_false->point;
   line.imprecision = {capacity_.is_imprecise && !has_given_loads_,
                       objective_.is_imprecise && !has_given_loads_,
                       {}};

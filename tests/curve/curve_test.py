@@ -118,6 +118,22 @@ class Curve(simulator.Case):
         self.assertLessEqual(point["p99_ns"]["high"], 300e6)
         self.assertGreaterEqual(point["p99_ns"]["runs"], 12)
 
+    def test_a_line_is_beaten_only_at_a_load_that_it_clearly_misses(self):
+        """The p99 of M/M/1 is ln(100) / (1 / service - load): 92.1 ms at 10 ms and 50/s.
+
+        So the second server is at the bound, where runs rarely tell, and the third is far above.
+        """
+        undecided = 0
+        for seeds in "1..2", "101..102", "201..202":
+            self.play(one_server(), 0, verb="curve", options=(
+                f"--no-plot --no-bottleneck --requests 2000 --seeds {seeds} --load 5,50 --objective"
+                " p99=92.1ms --vary web.config.service.exponential=2ms,10ms,15ms"))
+            beaten = self.summary()["headline"].partition("beats")[2]
+            for line in self.summary()["lines"]:
+                self.assertEqual(line["label"] in beaten, line["beyond_objective"] is not None)
+                undecided += line["within_objective"] == 5 and line["beyond_objective"] is None
+        self.assertGreater(undecided, 0)
+
     def test_an_unclear_objective_beside_an_overload_ends(self):
         queue = {"nodes": {"web": ENDPOINTS["nodes"]["fast"]}, "network": {"latency": "1us"},
                  "workload": {}}

@@ -1,6 +1,7 @@
 #include "sim/curve/results/curve.h"
 
 #include <algorithm>
+#include <limits>
 
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
@@ -195,7 +196,14 @@ std::uint64_t load_within(const CurveLine& line) {
 
 // The next load that clearly misses the objective; 0 if there is none.
 std::uint64_t load_beyond(const CurveLine& line) {
-  return line.confirmed && line.confirmed->clear_miss ? line.confirmed->clear_miss->milli : 0;
+  return line.confirmed && line.clear_miss ? line.clear_miss->load.milli : 0;
+}
+
+// Bounds the highest load that meets the objective. Until some load clearly misses it, the line may
+// carry any load, so that no other line beats it.
+LoadInterval interval_within(const CurveLine& line) {
+  if (line.clear_miss) return {load_within(line), rate_of(*line.clear_miss)};
+  return {load_within(line), line.points.empty() ? 0 : std::numeric_limits<std::uint64_t>::max()};
 }
 
 bool has_met_objective(const CurveLine& line) {
@@ -225,7 +233,7 @@ std::string objective_headline(const Curves& curves) {
   std::vector<LoadInterval> intervals;
   for (const CurveLine& line : curves.lines) {
     loads.push_back(load_within(line));
-    intervals.push_back({loads.back(), load_beyond(line)});
+    intervals.push_back(interval_within(line));
   }
   const auto best = static_cast<std::size_t>(std::ranges::max_element(loads) - loads.begin());
   const std::string& metric = curves.options.objective->metric.name;
@@ -242,7 +250,9 @@ std::string objective_headline(const Curves& curves) {
   const std::vector<std::size_t> highest = highest_of(intervals);
   for (std::size_t line = 0; line < loads.size(); ++line) {
     if (line == best) continue;
-    const std::string load = loads[line] > 0 ? rate_text(loads[line]) : "no confirmed load";
+    const std::string load = loads[line] == 0 ? "no confirmed load"
+                                              : (curves.lines[line].clear_miss ? "" : "at least ") +
+                                                    rate_text(loads[line]);
     (std::ranges::count(highest, line) > 0 ? level : beaten)
         .push_back(formatted("{} ({})", curves.labels[line], load));
   }
