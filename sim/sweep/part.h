@@ -21,7 +21,7 @@ BALLAST_ENUM(SweepEnd, running, all_made, at_failure, time_over, interrupted, co
 // The progress and the totals of one shard, as part.json stores them. An unsharded sweep is a
 // single part.
 struct SweepPart {
-  static constexpr std::uint64_t current_format = 3;
+  static constexpr std::uint64_t current_format = 4;
 
   std::uint64_t format = current_format;
   SweepPlan plan;
