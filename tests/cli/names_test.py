@@ -29,6 +29,13 @@ class OldNames(Case):
                 error = refusal(row["where"], "results", row["old"], "x")
                 self.assertEqual(error["suggestion"], row["new"])
 
+    def test_an_old_key_of_an_algorithm_is_refused_with_the_new_one(self):
+        for row in RENAMED:
+            if row["where"] == "config":
+                server = {"count": 3, "algorithm": "raft", "config": {row["old"]: 1000}}
+                (self.folder / "s.json").write_text(json.dumps({"nodes": {"server": server}}))
+                self.command("validate s.json", 65, row["new"])
+
     def test_an_old_result_may_name_or_except_a_merged_check(self):
         for old, new in ((row["old"], row["new"]) for row in RENAMED if row["where"] == "checks"):
             self.assertEqual(self.resolved([old, new]), [new])
