@@ -168,7 +168,8 @@ class Draw:
         for self.group in self.plan.groups.values():
             group, algorithm = self.group, self.options.algorithms[self.group["algorithm"]]
             group["config"] = self.fill(algorithm, group["config"])
-            group.update(self.fill(self.options.group, never=("count", "algorithm", "config")))
+            given = ("count", "algorithm", "config") + ("spared",) * (first == 1)
+            group.update(self.fill(self.options.group, never=given))
             if "variants" in group:
                 changed = self.fill(algorithm, group["config"])
                 group["variants"] = [{
