@@ -93,22 +93,25 @@ def simulate(case, trial, inside):
     # The run may be inconclusive, because too few requests succeed for a verdict.
     simulator.ballast("run", "scenario.json", "--trace", "messages" if inside else "facts",
                       "--out", "out", "--allow-programs", cwd=folder, code=(0, 2))
-    answers, servers, health, unread = {}, {}, [], {}
+    answers, servers, health = {}, {}, []
+    origins = {}  # For each event, this has the last endpoint in its chain of causes.
     for line in (folder / "out/trace.jsonl").read_text().splitlines()[1:]:
         record = json.loads(line)
         name, fields, now = record.get("name"), record.get("fields", {}), record["time"] / 1e9
         request = str(fields.get("request"))
+        if inside and "cause" in record:
+            is_endpoint = re.fullmatch(r"n[2-9]", record.get("node", ""))
+            origins.setdefault(record["event"], int(record["node"][1:]) - 1 if is_endpoint
+                               else origins.get(record["cause"]))
         if name == "invoked":
             answers[request] = (now, 0, 0)
         elif name == "routed":
             servers[request] = fields["endpoint"] - 1
-        elif name == "Data" and record["what"] == "received" and record["node"][0] == "c":
-            unread[record["node"]] = unread.get(record["node"], "")[-500:] + fields["text"]
         elif change := re.search(r"Server pool/s(\d) is (UP|DOWN)", record.get("line", "")):
             health.append((now, int(change[1]), change[2] == "UP"))
         elif name == "returned" and fields["outcome"] == "ok":
             if inside:
-                servers[request] = int(re.findall(r"-by: n(\d)", unread[record["node"]])[-1]) - 1
+                servers[request] = origins[record["event"]]
             answers[request] = (answers[request][0], now - answers[request][0], servers[request])
         elif name == "health_set" and now > 0:
             health.append((now, fields["endpoint"] - 1, fields["up"]))
