@@ -40,9 +40,9 @@ class Products(ServerCase):
         text = (self.folder / f"{name}.json").read_text()
         return json.loads(re.sub(r"(?m)^\s*//.*", "", text)) | more
 
-    def repeats(self, name, times=20, faults=FAULTS):
+    def repeats(self, name, times=20, faults=FAULTS, duration="6s"):
         """The other user may have no access to the source, so the programs are copied."""
-        scenario = self.starter(name, duration="6s", faults=faults)
+        scenario = self.starter(name, duration=duration, faults=faults)
         for group in scenario["nodes"].values():
             group |= {"timeout": "25s"} if "server" in group else {}
         (self.folder / "s.json").write_text(json.dumps(scenario))
@@ -76,7 +76,7 @@ class Products(ServerCase):
         self.repeats("redis-sentinel")
 
     def test_nats_repeats(self):
-        self.repeats("nats")
+        self.repeats("nats", duration="30s")  # Its streams may need 13 s to recover.
 
     def test_haproxy_repeats(self):
         self.repeats("haproxy")
@@ -207,7 +207,9 @@ class Products(ServerCase):
     def test_every_group_of_every_starter_completes_a_rolling_restart(self):
         for name in "etcd", "redis-sentinel", "nats", "haproxy", "nginx":
             scenario = self.starter(name, duration="9s")
-            for group in scenario["nodes"]:
+            for group, keys in scenario["nodes"].items():
+                if keys.get("spared"):  # Such a group checks the others, and keeps no files.
+                    continue
                 self.play(scenario, 0, faults=[
                     {"at": "4s", "rolling_restart": {"nodes": group, "down": "500ms"}}])
                 require_finding(self.summary(), "rolling_restart_ended")
