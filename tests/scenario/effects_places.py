@@ -11,6 +11,7 @@ NEUTRAL = {"faults.id", "workload.operations.work", "workload.operations.propose
 # tests/extensions/programs has, or have only one value that their neighbours allow.
 ACT_IN_OTHER_TESTS = (
     "faults.rolling_restart.version", "faults.stop.version", "faults.stall_thread.",
+    "faults.bit_rot.file",
     "workload.template", "workload.at_once", "workload.awaits_setup", "workload.script.custom.",
     "workload.arrivals.replay.key", "workload.arrivals.replay.workers",
     "workload.arrivals.replay.servers", "workload.arrivals.replay.formats",
@@ -189,7 +190,9 @@ def of_workload(workload, values_of):
 
     def with_retries(scenario):
         retrying = merged(scenario, workload={"attempts": 5, "retry_after": "5ms"})
-        return [each | {"faults": OUTAGES} for each in (scenario, retrying)]
+        restart = {"at": "2s", "crash": 1, "for": "100ms"}
+        return [*(each | {"faults": OUTAGES} for each in (scenario, retrying)),
+                scenario | {"faults": [restart]}]
 
     store = merged(STORE, workload={"operations": {"read": 1, "write": 1}})
     times = [f"{500 + 30 * i}ms" for i in range(60)]
@@ -275,6 +278,9 @@ def rare_situations():
     yield store_of("raft", snapshot_after=20, snapshot_size=1000) | {"faults": [
         {"at": at, "crash": "follower", "for": "400ms"} for at in ("500ms", "1500ms")]}
     yield merged(SERVICE, network={"transport": "tcp"}, workload={"target": "web"})
+    monitor = {"algorithm": "replica_monitor", "config": {"replicas": "db"}}
+    yield merged(store_of("replica"), nodes={"watch": monitor}, workload={"value_size": 1000}) | {
+        "faults": [{"at": "500ms", "crash": 2, "for": "400ms"}]}
     crash_loop = simulator.shipped("recovery/crash_loop")
     crash_loop["nodes"]["store"]["config"]["services"][0]["crashes_after"] = ["1s"] * 3
     yield crash_loop
