@@ -231,7 +231,7 @@ class Pages(PageCase):
 
     def test_the_commands_run_and_shrinking_shows_both_runs(self):
         self.show("bug.json")
-        for page, count in (("report.html", 2), ("shrunk.html", 4)):
+        for page, count in (("report.html", 3), ("shrunk.html", 6)):
             self.open(f"my run/{page}")
             self.assertEqual(len(self.texts("code")), count)
             for command in self.texts("code"):
@@ -350,7 +350,7 @@ class Pages(PageCase):
 
     def test_the_page_says_what_it_lacks(self):
         self.show(DUEL, "--trace=facts")
-        self.assertIn("paxos", self.texts(".states p b"))  # a remark in place of the states
+        self.assertEqual(self.texts(".states h2"), ["Checks"])  # and no empty table of states
         for option, advice in (("--trace-cap=9", "--trace-cap 286"),
                                ("--trace=none", "--trace messages")):
             self.show(FIGURE_8, option)
