@@ -194,7 +194,8 @@ class Node : public WithMutants<Node> {
     while (!open_.empty() && is_quorum(open_.begin()->second.accepted, log_.size() + 1)) {
       const Request request = open_.extract(open_.begin()).mapped().accept.request;
       const std::int64_t result = learn(request, step);
-      if (request.id.client) step.reply(request.id, ok(result));
+      if (request.id.client || request.command.operation == Operation::administer)
+        step.reply(request.id, ok(result));
     }
     propose(step);
     if (log_.size() > before && open_.empty()) step.broadcast(Commit{ballot_, log_.size()});
