@@ -121,7 +121,7 @@ TEST_CASE("an invalid part.json is refused") {
     CHECK_FALSE(read_part(text, "part", problems).has_value());
     CHECK_FALSE(problems.empty());
   };
-  refused("\"format\":3", "\"format\":2");
+  refused("\"format\":4", "\"format\":3");
   refused("\"index\":1", "\"index\":2");
   refused("\"1..40\"", "\"40..1\"");
   refused("[\"network.loss\"]", "[]");
