@@ -133,8 +133,8 @@ class Release(unittest.TestCase):
              "lib/cmake/ballast/ballast-config.cmake", "include/ballast/sim/protocol/step.h",
              *(f"share/ballast/scenarios/{name}" for name in files(ROOT / "scenarios")
                if not name.startswith("external/"))}, shipped)
-        # A clone in /src must not be found in the paths of other projects.
-        source = re.compile(re.escape(os.fsencode(ROOT / "sim")) + b"/(?:base|kernel|protocol)/")
+        # With a clone in /src, the middle of another path, as in fantoch/src/sim, must not count.
+        source = re.compile(b"(?<![a-z0-9])" + re.escape(os.fsencode(ROOT / "sim")))
         self.assertEqual([name for name in shipped
                           if source.search((self.prefix / name).read_bytes())], [])
 
