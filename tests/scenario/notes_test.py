@@ -310,6 +310,16 @@ class NotesAreTrue(NotesCase):
             with self.subTest(settings=settings):
                 self.assertEqual(self.notes(changed(scenario, settings)), [])
 
+    @pytest.mark.needs("programs")
+    def test_keys_are_idle_for_proposals_but_not_for_custom_operations(self):
+        server = {"server": "sleep 9", "client": {
+            "like": "redis", "operations": {"ping": {"send": "GET k{key}"}}}}
+        for scenario, operation, noted in [(cluster("paxos"), "propose", ["workload.keys"]),
+                                           (changed(RAFT, {"nodes.a": server}), "ping", [])]:
+            given = changed(scenario, {"workload.keys": 5, "workload.operations": {operation: 1}})
+            self.assertEqual([note["setting"] for note in self.notes(given)
+                              if note["code"] == "no_effect"], noted)
+
     def test_shipped_scenarios_have_no_setting_without_effect(self):
         files = [path for path in sorted(SCENARIOS.rglob("*.json"))
                  if '"nodes"' in path.read_text() and '"program"' not in path.read_text()]
