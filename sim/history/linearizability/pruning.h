@@ -8,12 +8,12 @@
 // file, compares each subset of the rules with brute force. tests/bench/histories.cc shows what
 // each rule saves.
 //
-// An operation *observes* a state if it is legal in that state and in no other, or the reverse:
+// An operation *observes* a state if it is legal only in that state, or in all states but that one:
 //
 //   register   A read observes its result, and any cas its expected value, even an unknown or a
 //              refused one. A delete that says whether it found something observes the empty state.
-//   list       A list is a register that also has appends. Who observes a list also observes each
-//              of its prefixes, because appends can lead from there.
+//   list       A list is a register that also has appends. Each prefix of an observed list counts
+//              as observed too, because appends can lead from there.
 //
 // An operation *needs* a state if it is legal only there. A refused cas, and a delete that found
 // something, are *negative*: they are legal in all states but the one that they observe. So any
@@ -29,8 +29,8 @@
 namespace ballast::history {
 
 enum class Rule : std::uint8_t {
-  // An open operation that changes no state, such as a read or a refused cas, takes effect as soon
-  // as it is legal. The search never tries it later.
+  // An open operation that never changes the state, such as a read or a refused cas, takes effect
+  // as soon as it is legal. The search never tries it later.
   //
   //   write 1  |-|
   //   read 1       |-----|
@@ -51,8 +51,7 @@ enum class Rule : std::uint8_t {
   //
   // Both orders of the first two additions arrive at the return of `add 4` with the sum 3, and only
   // the first goes on. What can follow depends on the configuration alone, and not on the way to
-  // it.
-  // The search would have ended if the first visit had found a linearization.
+  // it. And the search would have ended if the first visit had found a linearization.
   visited_configurations,
 
   // A configuration is also skipped if a visited one differs from it only by having used fewer of
@@ -95,8 +94,8 @@ enum class Rule : std::uint8_t {
   // for a register with a negative operation.
   //
   // In a linearization, such an enqueue leaves an element that stays in the queue or goes to an
-  // unknown dequeue. Both can be dropped together. Such a proposal has lost and changed nothing, or
-  // else no known proposal exists.
+  // unknown dequeue. Both can be dropped together. Of proposals, the first wins and each returns
+  // the winner. So such a proposal has lost and changed nothing, or else no known proposal exists.
   unobserved_unknown,
 
   // An unknown operation is forgotten once the last operation that observes its value has returned.
@@ -131,9 +130,9 @@ enum class Rule : std::uint8_t {
   merged_states,
 
   // No operation replaces a value that can never come back, while a known operation that needs this
-  // value is yet to be called. And if a successful cas replaces that value, no other operation
-  // does. A value can never come back if there is only one way to it. Being the initial value is a
-  // way, and so is each operation that may produce the value.
+  // value is yet to be called. And if the history has a successful cas that expects this value,
+  // only that cas may replace it. A value can never come back if there is only one way to it. Being
+  // the initial value is a way, and so is each operation that may produce the value.
   //
   //   write 1  |-|
   //   write 2      |-|
@@ -141,8 +140,8 @@ enum class Rule : std::uint8_t {
   //
   // The search does not let `write 2` take effect, and fails there instead of at the read. In a
   // long history, that saves all the orders in between. Likewise, a list that has only appends and
-  // reads must stay observed while a read is yet to be called. In each pruned order the waiting
-  // operation could never be legal, so none of them is a linearization.
+  // reads must stay observed while a known read is yet to be called. In each pruned order the
+  // waiting operation could never be legal, so none of them is a linearization.
   stay_until_read,
 
   // A known write whose value no remaining operation observes is dead. The search never chooses a
@@ -163,8 +162,8 @@ enum class Rule : std::uint8_t {
   // negative operation.
   absorbed_writes,
 
-  // An unknown operation on a register is tried only if the value that it leaves is needed by an
-  // open operation that has not taken effect, or by any unknown cas.
+  // An unknown operation on a register without appends is tried only if the value that it leaves is
+  // needed by an open operation that has not taken effect, or by any unknown cas.
   //
   //   write 1  |-...
   //   write 2    |-|
@@ -173,8 +172,9 @@ enum class Rule : std::uint8_t {
   //
   // `write 1` is not tried before `write 2` or `read 3`, because its reader has not been called. At
   // a return, the search lets some open operations take effect, and the returning one last. So
-  // another one follows the unknown write. If that one does not need the value, it overwrites it.
-  // The order is then as legal without the unknown write, which stays available.
+  // another one follows the unknown write, leaving unknown reads aside. If that one does not need
+  // the value, it overwrites it. The order is then as legal without the unknown write, which stays
+  // available.
   //
   // An append neither needs nor overwrites a value. So for a list, the rule only skips an unknown
   // operation that leaves a list which no remaining operation observes. Such a list stays
@@ -191,8 +191,8 @@ enum class Rule : std::uint8_t {
   //
   // The empty list gets only `append 1`. Any other unknown append makes a list that is a prefix of
   // no read's result. This list only grows, so no read can follow, and the append can be left out.
-  // The list itself shows which unknown appends were used, so the search need not count them. That
-  // is why the table has no append of an element that its list already holds.
+  // The list itself shows which unknown appends were used, so the search need not count them. To
+  // use none twice, the table has no append of an element that its list already holds.
   indexed_appends,
 
   // If the order of the returning operation among the open ones makes no difference, it takes
