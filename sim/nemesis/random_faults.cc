@@ -98,6 +98,14 @@ std::vector<std::string> rare_writes_of(const NodeGroup& group, const Baseline& 
   return kinds;
 }
 
+// A run without faults lacks the messages of repairs, such as a snapshot or a transfer of state. So
+// only a program, which declares no messages, has to make do with those of the baseline.
+std::vector<std::string> message_kinds_of(const NodeGroup& group, const Baseline& baseline) {
+  const std::span<const std::string_view> declared = group.algorithm->messages;
+  if (declared.empty()) return baseline.message_kinds;
+  return {declared.begin(), declared.end()};
+}
+
 // Whether the clients test the first group, and all other groups are spared. Faults on the links of
 // those would only thin out the faults among the members.
 bool has_only_auditors(const Scenario& scenario) {
@@ -121,7 +129,7 @@ NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& fir
   context.duration = scenario.length();
   context.rare_writes = rare_writes_of(first, baseline);
   context.record_kinds = baseline.record_kinds;
-  context.message_kinds = baseline.message_kinds;
+  context.message_kinds = message_kinds_of(first, baseline);
   context.is_diskless =
       first.algorithm->forgets || std::ranges::any_of(scenario.groups, [&](const NodeGroup& each) {
         return each.algorithm->forgets && is_called(scenario, each);

@@ -128,10 +128,12 @@ TEST_CASE("a rotating quorum has another node away in each turn, and draws its k
   context.message_kinds = {"Append"};
   const Profile profile = with_only(EpisodeKind::rotating_quorum);
   std::map<std::string, int> ends_by_kind;
+  std::set<Unflushed> crashes;
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     const Fault* last_turn = nullptr;
     const std::vector<Fault> faults = draw_episodes(profile, context, Time{}, seed).faults;
     for (const Fault& fault : faults) {
+      if (fault.action.is<Crash>()) crashes.insert(fault.action.get<Crash>().unflushed);
       if (!fault.action.is<Split>()) continue;
       if (fault.until) ++ends_by_kind[fault.until->of];
       if (last_turn != nullptr) {
@@ -143,6 +145,7 @@ TEST_CASE("a rotating quorum has another node away in each turn, and draws its k
       last_turn = &fault;
     }
   }
+  CHECK(crashes == std::set{Unflushed::lost, Unflushed::prefix});
   REQUIRE(ends_by_kind.size() == 3);
   for (const auto& each : ends_by_kind)
     CHECK(each.second == doctest::Approx(ends_by_kind["Append"]).epsilon(0.25));

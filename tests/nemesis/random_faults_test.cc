@@ -59,6 +59,21 @@ TEST_CASE("random variation of the longest durations does not overflow") {
   }
 }
 
+TEST_CASE("a rotating quorum also waits for messages that a run without faults lacks") {
+  Profile profile = *find_profile("default");
+  profile.episodes = {EpisodeKind::rotating_quorum};
+  const Scenario base = swept(with_clients);
+  const BaselineRuns baseline_runs;
+  std::set<std::string> awaited;
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+    for (const Fault& fault : with_random_faults(base, profile, seed, baseline_runs).faults) {
+      if (fault.until && fault.id.starts_with("episode")) awaited.insert(fault.until->of);
+    }
+  }
+  CHECK(awaited.contains("AppendEntries"));
+  CHECK(awaited.contains("InstallSnapshot"));
+}
+
 TEST_CASE("random delays stay below the clients' timeout" * needs({"epaxos"})) {
   // Seeds 20 and 64 raised false alarms of liveness: no answer was possible within 100 ms.
   const Scenario impatient = scenario_from(R"({ "name": "impatient", "duration": "10s",

@@ -18,6 +18,8 @@ struct RotationOdds {
   static constexpr UniformRange nth_event{1, 2};
   // At the change, the node with unflushed records crashes too, or else the next that writes.
   static constexpr Ratio crash{1, 2};
+  // Without this, no crash would fall between two records of one step.
+  static constexpr Ratio crash_keeps_prefix{1, 2};
   static constexpr TripRange downtime{{1, 2}, {2, 1}};
 };
 
@@ -41,7 +43,9 @@ class RotatingQuorumEpisode : Episode {
       if (chance(Odds::ends_at_event)) faults_[turn].until = draw_event();
       if (last_turn && !context_.record_kinds.empty() && chance(Odds::crash)) {
         const Duration downtime = draw(Odds::downtime);
-        add_dependent_fault(turn, {}, crash_of(Selector::of(Role::unflushed)), downtime);
+        Crash crash = crash_of(Selector::of(Role::unflushed));
+        if (chance(Odds::crash_keeps_prefix)) crash.unflushed = Unflushed::prefix;
+        add_dependent_fault(turn, {}, crash, downtime);
       }
       last_turn = turn;
       latest_start += length;
