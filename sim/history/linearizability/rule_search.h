@@ -77,7 +77,9 @@ class Search final : public AnySearch {
                 {},
                 {}};
     for (const StateIndex state : furthest_.states()) {
-      stuck.states.push_back(rules_.say(state));
+      // Two states may read alike, such as a free lock after different tokens.
+      if (std::string text = rules_.say(state); std::ranges::count(stuck.states, text) == 0)
+        stuck.states.push_back(std::move(text));
       const StepIndex awaited = rules_.awaited(state, position);
       if (awaited.exists() && !stuck.awaited.exists())
         stuck.awaited = object_.steps[awaited].operation;
