@@ -185,6 +185,38 @@ TEST_CASE("verdicts and costs do not depend on the scheduling of objects") {
   }
 }
 
+TEST_CASE("an object that is starved by others gets its verdict when it is searched alone") {
+  // Few values and many clients make searches of several turns.
+  constexpr std::uint32_t keys = 6;
+  History many;
+  std::vector<Linearizability> answers;
+  std::uint64_t bytes = 0;
+  std::uint64_t nodes = 0;
+  for (std::uint32_t key = 0; key < keys; ++key) {
+    const Shape shape{1500, 40, 5, 0, key % 2 * 500, true};
+    History one = without_log(RandomHistory(Model::cas_register, shape, key + 1).make());
+    LinearizabilityCheck alone(one, Model::cas_register, {});
+    alone.finish();
+    answers.push_back(alone.answer());
+    bytes = std::max(bytes, alone.max_bytes());
+    nodes = std::max(nodes, alone.nodes());
+    many.objects.push_back(std::to_string(key));
+    for (RecordedOperation& op : one.operations) {
+      op.object = key;
+      many.operations.push_back(op);
+    }
+  }
+  put_in_order(many);
+  REQUIRE(nodes > 10'000);
+  LinearizabilityCheck together(many, Model::cas_register, {2 * bytes, 0});
+  together.finish();
+  for (std::uint32_t key = 0; key < keys; ++key) {
+    CHECK(answers[key] != Linearizability::unknown);
+    CHECK(together.objects()[key].object == key);
+    CHECK(together.objects()[key].answer == answers[key]);
+  }
+}
+
 // These are too long for the plain search, and so have room for rarer patterns.
 TEST_CASE("a history that an object has produced is never accused") {
   for (const Model model : {Model::reg, Model::cas_register, Model::kv, Model::queue, Model::lock,
@@ -294,9 +326,52 @@ TEST_CASE("random reads of unique appends, with duplicates, agree with the plain
   });
 }
 
+TEST_CASE("appends of whole lists and texts agree with the plain search") {
+  std::uint64_t accepted = 0;
+  for (std::uint64_t seed = 1; seed <= rounds(); ++seed) {
+    const auto letters = [seed](Values& values, Stream& random, std::uint64_t most) {
+      std::string text;
+      for (std::uint64_t left = random.below(most + 1); left > 0; --left)
+        text += "ab"[random.below(2)];
+      return seed % 2 == 0 ? values.text(text)
+                           : values.list(std::vector<Word>(text.begin(), text.end()));
+    };
+    History history = made_up(seed, 5, Action::append, [&](Values& values, Stream& random) {
+      return letters(values, random, 3);
+    });
+    Stream random(seed, Purpose::key, 0);
+    for (RecordedOperation& op : history.operations) {
+      if (op.action == Action::append) op.argument = letters(history.values, random, 2);
+    }
+    const bool linearizable = plainly_linearizable(history, Model::kv);
+    accepted += linearizable ? 1 : 0;
+    INFO("seed ", seed, "\n", to_text(history));
+    REQUIRE((judge(history, Model::kv) == Linearizability::yes) == linearizable);
+  }
+  CHECK(accepted > rounds() / 50);
+}
+
 TEST_CASE("random reads of positive and negative additions agree with the plain search") {
   compare_made_up(Model::counter, Action::add,
                   [](Values&, Stream& random) { return static_cast<Word>(random.below(14)) - 4; });
+}
+
+TEST_CASE("a counter that falls or overflows is checked as the plain search checks it") {
+  for (std::uint64_t seed = 1; seed <= rounds(); ++seed) {
+    const Shape shape{.wrong = 8, .answers = seed % 2 == 0};
+    History history = without_log(RandomHistory(Model::counter, shape, seed).make());
+    const Word factor = seed % 4 < 2 ? -1 : Values::max_integer / 3;
+    const auto scale = [&](Word& word) {
+      if (word != nil) word = std::min(word, Values::max_integer / std::abs(factor)) * factor;
+    };
+    for (RecordedOperation& op : history.operations) {
+      scale(op.argument);
+      scale(op.result);
+    }
+    INFO("seed ", seed, "\n", to_text(history));
+    REQUIRE((judge(history, Model::counter) == Linearizability::yes) ==
+            plainly_linearizable(history, Model::counter));
+  }
 }
 
 TEST_CASE("the sums of a rising counter decide most histories as the plain search does") {

@@ -45,15 +45,23 @@ std::size_t real(const std::vector<Arc>& walk) {
 }
 
 // For each component, the length of the shortest closed walk through a rare arc, without pass arcs
-// (Floyd, "Algorithm 97: Shortest path", 1962).
-std::vector<std::size_t> shortest(const OrderGraph& graph, const OrderGraph::Components& among) {
+// (Floyd, "Algorithm 97: Shortest path", 1962). If rare arcs must be `apart`, each leads to a twin
+// of its head, from which no rare arc leaves.
+std::vector<std::size_t> shortest(const OrderGraph& graph, const OrderGraph::Components& among,
+                                  bool apart) {
   constexpr std::size_t far = 1000;
-  const std::size_t n = graph.nodes();
+  const std::size_t twin = apart ? graph.nodes() : 0;
+  const std::size_t n = graph.nodes() + twin;
   std::vector<std::vector<std::size_t>> way(n, std::vector<std::size_t>(n, far));
   for (std::size_t i = 0; i < n; ++i) way[i][i] = 0;
   for (const Arc& arc : graph.arcs()) {
-    std::size_t& cost = way[arc.from][arc.to];
-    cost = std::min<std::size_t>(cost, arc.kind == OrderGraph::pass ? 0 : 1);
+    if (arc.kind == OrderGraph::pass) {
+      way[arc.from][arc.to] = way[twin + arc.from][twin + arc.to] = 0;
+    } else if (arc.kind == plain_kind) {
+      way[arc.from][arc.to] = way[twin + arc.from][arc.to] = 1;
+    } else {
+      way[arc.from][twin + arc.to] = 1;
+    }
   }
   for (std::size_t k = 0; k < n; ++k) {
     for (std::size_t i = 0; i < n; ++i) {
@@ -64,7 +72,7 @@ std::vector<std::size_t> shortest(const OrderGraph& graph, const OrderGraph::Com
   for (const Arc& arc : graph.arcs()) {
     if (arc.kind != rare_kind || !among.inside(arc)) continue;
     std::size_t& least = fewest[among.of[arc.from]];
-    least = std::min(least, way[arc.to][arc.from] + 1);
+    least = std::min(least, way[twin + arc.to][arc.from] + 1);
   }
   std::erase(fewest, far);
   std::sort(fewest.begin(), fewest.end());
@@ -82,9 +90,13 @@ TEST_CASE("each component yields its shortest cycle, sorted by length") {
     const OrderGraph::Kinds all = rare | OrderGraph::set_of(plain_kind);
     const OrderGraph::Components among = graph.components(all);
     std::uint64_t budget = 1'000'000;
-    const auto cycles = graph.cycles(among, rare, all, 0, 100, budget);
-    const std::vector<std::size_t> expected = shortest(graph, among);
+    const bool apart = seed % 2 == 0;
+    const auto cycles = graph.cycles(among, rare, all, apart ? rare : 0, 100, budget);
+    const std::vector<std::size_t> expected = shortest(graph, among, apart);
     REQUIRE(cycles.size() == expected.size());
+    if (apart) REQUIRE(graph.has_walk_apart(all, rare) == !expected.empty());
+    REQUIRE(graph.cycles(among, rare, all, apart ? rare : 0, 1, budget).size() ==
+            std::min<std::size_t>(expected.size(), 1));
     for (std::size_t i = 0; i < cycles.size(); ++i) {
       const std::vector<Arc>& cycle = cycles[i];
       REQUIRE(real(cycle) == expected[i]);
