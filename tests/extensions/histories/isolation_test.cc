@@ -10,6 +10,7 @@
 #include "sim/extensions/histories/histories.h"
 #include "sim/extensions/histories/transactions/dependencies.h"
 #include "sim/extensions/histories/transactions/write_orders.h"
+#include "tests/extensions/histories/census.h"
 #include "tests/extensions/histories/transaction_oracle.h"
 
 namespace ballast::history {
@@ -62,6 +63,7 @@ TransactionHistory random_transactions(const Kind& kind, std::uint64_t seed) {
   constexpr std::uint64_t keys = 2;
   const bool are_short = seed % 7 < 2;
   const std::uint64_t count = are_short ? 4 : 2 + random.below(3);
+  history.model = kind.model;
   history.keys = {"x", "y"};
   const bool lists = kind.model == TransactionModel::list_append;
   if (!kind.plain && random.below(3) == 0) {
@@ -227,19 +229,145 @@ class SnapshotStore {
   int open_ = 0;
 };
 
+// Grows a history that holds, as `grow_read_by_read` in consistency_test.cc does and for the same
+// reason. It has five transactions of a few processes, which at first only write. One history in
+// four has initial values and equal writes.
+class GrowingHistory {
+ public:
+  GrowingHistory(TransactionModel model, std::uint64_t seed)
+      : lists_(model == TransactionModel::list_append), random_(seed, Purpose::key, 0) {
+    history_.model = model;
+    history_.keys = {"x", "y", "z"};
+    history_.keys.resize(2 + random_.below(2));
+    std::vector<std::int64_t> free_at(1 + random_.below(4), 0);
+    for (std::size_t t = 0; t < 5; ++t) {
+      const std::uint64_t process = random_.below(free_at.size());
+      Transaction& transaction = history_.transactions.emplace_back();
+      transaction.process = static_cast<Word>(process);
+      transaction.invoked = Time{free_at[process] + static_cast<std::int64_t>(random_.below(4))};
+      transaction.ended = transaction.invoked + Duration{random_.below(3) == 0 ? 9 : 2};
+      transaction.fate = random_fate(random_);
+      free_at[process] = transaction.ended.ns + 1;
+    }
+    put_in_order(history_);
+    const bool is_plain = random_.below(4) > 0;
+    if (!is_plain)
+      history_.initial.assign(history_.keys.size(), lists_ ? history_.values.extended(nil, 1) : 1);
+    for (Word fresh = 3 + static_cast<Word>(random_.below(4)); fresh > 0; --fresh) {
+      const Word value = is_plain ? fresh : 1 + static_cast<Word>(random_.below(3));
+      const KeyIndex key = any_key();
+      history_ = with({value, key, true}, any_transaction());
+    }
+  }
+
+  // Adds reads with random results, and keeps those that `holds` accepts.
+  template <class F>
+  void grow(F holds) {
+    for (int reads = 0, tries = 0; reads < 8 && tries < 40; ++tries) {
+      const std::size_t t = any_transaction();
+      if (history_.transactions[t].fate != Fate::committed) continue;
+      const KeyIndex key = any_key();
+      const Word result = any_result(key);
+      TransactionHistory next = with({result, key, false}, t);
+      if (!holds(next)) continue;
+      history_ = std::move(next);
+      ++reads;
+    }
+  }
+
+ private:
+  KeyIndex any_key() { return KeyIndex(random_.below(history_.keys.size())); }
+  std::size_t any_transaction() { return random_.below(history_.transactions.size()); }
+
+  Word any_result(KeyIndex key) {
+    std::vector<Word> written;
+    for (const MicroOp& micro : history_.micro_ops) {
+      if (!micro.is_write || micro.key != key) continue;
+      written.push_back(micro.value);
+      if (random_.below(3) == 0) std::swap(written.back(), written[random_.below(written.size())]);
+    }
+    written.resize(random_.below(written.size() + 1));
+    // This value may be there twice, or may never have been written.
+    if (random_.below(16) == 0) written.push_back(1 + static_cast<Word>(random_.below(7)));
+    Word result = random_.below(16) == 0 ? nil : history_.initially(key);
+    for (const Word each : written) result = lists_ ? history_.values.extended(result, each) : each;
+    return result;
+  }
+
+  // Returns the history with `micro` at a random place in transaction `t`.
+  TransactionHistory with(const MicroOp& micro, std::size_t t) {
+    TransactionHistory next = history_;
+    Transaction& longer = next.transactions[t];
+    const auto place = static_cast<std::ptrdiff_t>(longer.first + random_.below(++longer.count));
+    next.micro_ops.insert(next.micro_ops.begin() + place, micro);
+    for (std::size_t later = t + 1; later < next.transactions.size(); ++later)
+      ++next.transactions[later].first;
+    return next;
+  }
+
+  bool lists_;
+  Stream random_;
+  TransactionHistory history_;
+};
+
 void compare_with_definition(TransactionModel model, Isolation isolation) {
   std::uint64_t held = 0;
   for (std::uint64_t seed = 1; seed <= attempts(); ++seed) {
-    const Kind kind{model, seed % 2 == 0, seed % 3 != 0};
-    const TransactionHistory history = random_transactions(kind, seed);
-    const TransactionVerdict verdict = judge_transactions(history, model, isolation);
-    const bool holds = TransactionOracle(history, model).allows(isolation);
-    INFO("seed ", seed, "\n", in_lines(history), as_text(history, model, isolation, verdict));
-    held += holds ? 1 : 0;
-    REQUIRE(verdict.answer == (holds ? Holds::yes : Holds::no));
+    const auto compare = [&](const TransactionHistory& history) {
+      const TransactionVerdict verdict = judge_transactions(history, model, isolation);
+      const bool holds = TransactionOracle(history, model).allows(isolation);
+      INFO("seed ", seed, "\n", in_lines(history), as_text(history, model, isolation, verdict));
+      REQUIRE(verdict.answer == (holds ? Holds::yes : Holds::no));
+      if (holds) REQUIRE(verdict.unchecked.empty());
+      return holds;
+    };
+    held += compare(random_transactions({model, seed % 2 == 0, seed % 3 != 0}, seed)) ? 1 : 0;
+    if (seed % 10 == 0) GrowingHistory(model, seed).grow(compare);
   }
   CHECK(held > attempts() / 20);
   CHECK(held < attempts() - attempts() / 50);
+}
+
+// Calls `f` with each history of this seed, of lists or of registers: a random one, and for every
+// tenth seed those that grow under some level.
+template <class F>
+void each_history(std::uint64_t seed, F f) {
+  const TransactionModel model =
+      seed % 3 == 0 ? TransactionModel::list_append : TransactionModel::rw_register;
+  f(random_transactions({model, seed % 2 == 0, seed % 5 < 3}, seed), model);
+  if (seed % 10 > 0) return;
+  const auto isolation = static_cast<Isolation>(seed / 10 % enumerators(Isolation{}).size());
+  GrowingHistory(model, seed).grow([&](const TransactionHistory& history) {
+    f(history, model);
+    return judge_transactions(history, model, isolation).answer == Holds::yes;
+  });
+}
+
+// Adds transactions that constrain nothing, each of a process of its own: early readers of all
+// initial values, and copies of the transactions that only read.
+TransactionHistory with_bystanders(TransactionHistory history, std::size_t count) {
+  std::vector<Transaction> models;
+  for (const Transaction& each : history.transactions) {
+    const auto writes = [](const MicroOp& micro) { return micro.is_write; };
+    if (std::none_of(history.begin_of(each), history.end_of(each), writes)) models.push_back(each);
+  }
+  models.push_back({.invoked = Time{-2},
+                    .ended = Time{-1},
+                    .first = static_cast<std::uint32_t>(history.micro_ops.size()),
+                    .count = static_cast<std::uint32_t>(history.keys.size()),
+                    .fate = Fate::committed});
+  for (const KeyIndex key : history.key_indexes())
+    history.micro_ops.push_back({history.initially(key), key, false});
+  for (std::size_t i = 0; i < count; ++i) {
+    Transaction copy = models[i % models.size()];
+    const std::vector<MicroOp> reads(history.begin_of(copy), history.end_of(copy));
+    copy.process = 100 + static_cast<std::int64_t>(i);
+    copy.first = static_cast<std::uint32_t>(history.micro_ops.size());
+    history.micro_ops.insert(history.micro_ops.end(), reads.begin(), reads.end());
+    history.transactions.push_back(copy);
+  }
+  put_in_order(history);
+  return history;
 }
 
 // --- Adya's graph by the book, for lists ---------------------------------------------------------
@@ -337,33 +465,154 @@ TEST_CASE("an isolation holds if and only if some order that it allows explains 
   }
 }
 
+TEST_CASE("a verdict refutes no level that holds, and names the strongest that are left") {
+  const std::size_t levels = enumerators(Isolation{}).size();
+  for (std::uint64_t seed = 1; seed <= attempts(); ++seed) {
+    each_history(seed, [&](const TransactionHistory& history, TransactionModel model) {
+      const Isolation wanted = Isolation::strong_snapshot_isolation;
+      const TransactionVerdict verdict = judge_transactions(history, model, wanted);
+      INFO("seed ", seed, "\n", in_lines(history), as_text(history, model, wanted, verdict));
+      for (std::size_t i = 1; i < levels; ++i) {
+        const auto level = static_cast<Isolation>(i);
+        CAPTURE(name_of(level));
+        const bool is_refuted = std::ranges::count(verdict.refuted, level) > 0;
+        const bool holds = TransactionOracle(history, model).allows(level);
+        // Equal writes leave doubts, and are only told apart if the wanted level needs that.
+        if (holds || verdict.unchecked.empty()) REQUIRE(is_refuted != holds);
+        const auto covers = [&](Isolation strongest) { return implies(strongest, level); };
+        REQUIRE(std::ranges::any_of(verdict.strongest, covers) != is_refuted);
+      }
+    });
+  }
+}
+
+// A large history takes other paths: its arcs lead through auxiliary nodes, and only the wanted
+// level is searched.
+TEST_CASE("transactions that constrain nothing change no verdict") {
+  for (std::uint64_t seed = 1; seed <= attempts(); ++seed) {
+    each_history(seed, [&](const TransactionHistory& history, TransactionModel model) {
+      const auto wanted = static_cast<Isolation>(seed / 7 % enumerators(Isolation{}).size());
+      const bool is_large = seed % 7 == 0;
+      const TransactionVerdict small = judge_transactions(history, model, wanted);
+      const TransactionVerdict large =
+          judge_transactions(with_bystanders(history, is_large ? 200 : 24), model, wanted);
+      INFO("seed ", seed, "\n", in_lines(history), as_text(history, model, wanted, small));
+      // More readers of equal writes make too many assignments to try.
+      const bool has_equal_writes = !Dependencies(history, model).unchecked().empty();
+      if (large.answer == Holds::unknown && has_equal_writes) return;
+      REQUIRE(large.answer == small.answer);
+      if (!is_large && !has_equal_writes) REQUIRE(large.refuted == small.refuted);
+    });
+  }
+}
+
+TEST_CASE("the verifier of serial orders accepts exactly those that explain the history") {
+  std::uint64_t accepted = 0;
+  for (std::uint64_t seed = 1; seed <= attempts(); ++seed) {
+    each_history(seed, [&](const TransactionHistory& history, TransactionModel model) {
+      // The order of the calls, with up to two mistakes.
+      Stream random(seed, Purpose::key, history.micro_ops.size());
+      TransactionList order;
+      for (const TransactionIndex t : history.indexes()) {
+        const bool is_due = history.transactions[t].fate != Fate::aborted;
+        if (is_due != (random.below(12) == 0)) order.push_back(t);
+      }
+      if (order.empty()) return;
+      std::swap(order[random.below(order.size())], order[random.below(order.size())]);
+      if (random.below(12) == 0) order.push_back(order.back());
+      for (const Isolation level : {Isolation::serializable, Isolation::strong_session_serializable,
+                                    Isolation::strict_serializable}) {
+        const bool holds =
+            TransactionOracle(history, model).allows(level, {order.begin(), order.end()});
+        INFO("seed ", seed, "\n", in_lines(history));
+        REQUIRE(is_serial(history, model, rules_of(level).extra, order) == holds);
+        accepted += holds ? 1 : 0;
+      }
+    });
+  }
+  CHECK(accepted > attempts() / 10);
+}
+
+TEST_CASE("a census of the anomalies of transactions") {
+  Census census;
+  for (std::uint64_t seed = 1; seed <= 2000; ++seed) {
+    each_history(seed, [&](const TransactionHistory& history, TransactionModel model) {
+      const TransactionHistory judged = seed % 8 == 0 ? with_bystanders(history, 24) : history;
+      const auto wanted = static_cast<Isolation>(seed / 7 % enumerators(Isolation{}).size());
+      const TransactionVerdict verdict = judge_transactions(judged, model, wanted);
+      std::string levels = std::string(name_of(verdict.answer)) + " by " +
+                           std::to_string(verdict.dependencies) + " dependencies, " +
+                           std::to_string(verdict.anomaly_count) + " anomalies; strongest:";
+      for (const Isolation each : verdict.strongest) levels += " " + std::string(name_of(each));
+      for (const std::string& each : verdict.unchecked) levels += "; " + each;
+      census.count(std::string(name_of(wanted)), levels, TransactionList{});
+      for (const Anomaly& anomaly : verdict.anomalies) {
+        INFO("seed ", seed, "\n", in_lines(history), anomaly.sentence);
+        REQUIRE(std::ranges::count(anomaly.reasons, "") == 0);
+        census.count(std::string(name_of(model)) + " " + to_text(anomaly.kind, anomaly.extra),
+                     anomaly.sentence, anomaly.transactions);
+      }
+    });
+  }
+  census.check("extensions/histories/census_transactions");
+}
+
 TEST_CASE("no shortcut of the search for an order of writes changes its answer") {
   std::uint64_t refuted = 0;
   for (std::uint64_t seed = 1; seed <= attempts(); ++seed) {
     const TransactionModel model = TransactionModel::rw_register;
-    const TransactionHistory history = random_transactions({model, false, true}, seed);
-    const Dependencies dependencies(history, model);
-    TransactionList members;
-    for (const TransactionIndex t : history.indexes()) {
-      if (dependencies.happened(t)) members.push_back(t);
-    }
-    const auto answer = [&](bool makes_forced_choices, bool tries_order_of_calls) {
-      const OrderRules rules{.snapshots = seed % 2 == 0,
-                             .extra = seed % 5 == 0 ? ExtraOrder::nothing : ExtraOrder::realtime,
-                             .makes_forced_choices = makes_forced_choices,
-                             .tries_order_of_calls = tries_order_of_calls};
-      std::uint64_t budget = 100'000'000;
-      return WriteOrders(history, dependencies, rules, members).exists(budget);
+    const auto is_allowed = [&](const TransactionHistory& history) {
+      const Dependencies dependencies(history, model);
+      TransactionList members;
+      for (const TransactionIndex t : history.indexes()) {
+        if (dependencies.happened(t)) members.push_back(t);
+      }
+      const auto answer = [&](bool makes_forced_choices, bool tries_order_of_calls,
+                              std::uint64_t budget = 100'000'000) {
+        const OrderRules rules{.snapshots = seed % 2 == 0,
+                               .extra = seed % 5 == 0 ? ExtraOrder::realtime : ExtraOrder::nothing,
+                               .makes_forced_choices = makes_forced_choices,
+                               .tries_order_of_calls = tries_order_of_calls};
+        return WriteOrders(history, dependencies, rules, members).exists(budget);
+      };
+      const Holds plain = answer(false, false);
+      INFO("seed ", seed, "\n", in_lines(history));
+      REQUIRE(plain != Holds::unknown);
+      REQUIRE(answer(true, false) == plain);
+      REQUIRE(answer(false, true) == plain);
+      REQUIRE(answer(true, true) == plain);
+      const Holds hurried = answer(true, true, seed % 64);
+      REQUIRE((hurried == plain || hurried == Holds::unknown));
+      if (plain == Holds::yes && !members.empty()) REQUIRE(answer(true, true, 0) == Holds::unknown);
+      refuted += plain == Holds::no ? 1 : 0;
+      return plain == Holds::yes;
     };
-    const Holds plain = answer(false, false);
-    INFO("seed ", seed, "\n", in_lines(history));
-    REQUIRE(plain != Holds::unknown);
-    REQUIRE(answer(true, false) == plain);
-    REQUIRE(answer(false, true) == plain);
-    REQUIRE(answer(true, true) == plain);
-    refuted += plain == Holds::no ? 1 : 0;
+    is_allowed(random_transactions({model, false, true}, seed));
+    if (seed % 3 == 0) GrowingHistory(model, seed).grow(is_allowed);
   }
   CHECK(refuted > attempts() / 100);
+}
+
+// A long history of registers is too large for the search, and gets its verdict only in this way.
+TEST_CASE("the greedy order explains most histories of a serial store") {
+  for (const TransactionModel model :
+       {TransactionModel::list_append, TransactionModel::rw_register}) {
+    std::uint64_t serial = 0;
+    std::uint64_t explained = 0;
+    for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
+      const TransactionHistory history = random_transactions({model, true, true}, seed);
+      const Isolation level =
+          std::array{Isolation::serializable, Isolation::strong_session_serializable,
+                     Isolation::strict_serializable}[seed % 3];
+      if (!TransactionOracle(history, model).allows(level)) continue;
+      const ExtraOrder extra = rules_of(level).extra;
+      const TransactionList order =
+          serial_order(history, model, Dependencies(history, model), extra);
+      ++serial;
+      explained += is_serial(history, model, extra, order) ? 1 : 0;
+    }
+    CHECK(explained >= serial - serial / 100);
+  }
 }
 
 TEST_CASE("a snapshot store always satisfies snapshot isolation") {

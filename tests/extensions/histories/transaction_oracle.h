@@ -37,6 +37,17 @@ class TransactionOracle {
     return false;
   }
 
+  // Whether this order has all committed transactions once, no aborted one, and explains the
+  // history. REQUIRES a level that has serial orders.
+  bool allows(Isolation isolation, const std::vector<std::uint32_t>& order) {
+    rules_ = rules_of(isolation);
+    for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
+      const auto times = std::ranges::count(order, t);
+      if (times > 1 || at(t).fate == (times == 0 ? Fate::committed : Fate::aborted)) return false;
+    }
+    return in_order(order) && is_serial(order);
+  }
+
  private:
   using Store = std::map<std::uint32_t, std::vector<Word>>;  // lists, or one value; nil is none
 
