@@ -196,8 +196,11 @@ bool plainly_stale(const History& h, std::vector<Word> last, std::size_t version
       if (op.known() && std::find(last.begin(), last.end(), op.result) == last.end()) continue;
     } else if (op.action == Action::cas && op.outcome == Observed::refused) {
       if (last.front() == op.expected) continue;
+    } else if (op.action == Action::delete_ && op.outcome == Observed::refused) {
+      if (last.front() != nil) continue;
     } else {
       if (op.action == Action::cas && last.front() != op.expected) continue;
+      if (op.action == Action::delete_ && op.result != nil && last.front() == nil) continue;
       next.insert(next.begin(), op.argument);
       if (next.size() > versions) next.pop_back();
     }
@@ -221,22 +224,63 @@ History with_first_value(History history) {
   return history;
 }
 
+// A random history that fails has several short reasons, so a checker that overlooks a long chain
+// of constraints still gets its verdict right. This function grows a history that holds. It begins
+// with a few writes, tries each result for one read after the other, and keeps one that `holds`
+// accepts. So each history that fails has only its newest read to blame.
+template <class F>
+void grow_read_by_read(WeakShape shape, std::uint64_t seed, F holds) {
+  shape.operations *= 2;
+  History grown = weak_history(shape, seed);
+  std::vector<RecordedOperation> reads;
+  std::vector<RecordedOperation> writes;
+  for (const RecordedOperation& op : grown.operations)
+    (op.action == Action::read ? reads : writes).push_back(op);
+  Stream random(seed, Purpose::key, 0);
+  const auto thin_out = [&](std::vector<RecordedOperation>& list, std::size_t size) {
+    while (list.size() > size)
+      list.erase(list.begin() + static_cast<std::ptrdiff_t>(random.below(list.size())));
+  };
+  // The definitions try each order, and cannot afford more.
+  thin_out(writes, 4);
+  thin_out(reads, 6);
+  grown.operations = writes;
+  for (RecordedOperation read : reads) {
+    std::set<Word> results{nil};
+    for (const RecordedOperation& write : writes) {
+      if (write.object == read.object) results.insert(write.argument);
+    }
+    std::vector<History> allowed;
+    for (const Word result : results) {
+      read.result = result;
+      History next = grown;
+      next.operations.push_back(read);
+      put_in_order(next);
+      if (holds(next)) allowed.push_back(std::move(next));
+    }
+    if (!allowed.empty()) grown = allowed[random.below(allowed.size())];
+  }
+}
+
 template <class F, class G>
 void both_verdicts(const WeakShape& shape, F checked, G plainly_so, bool may_be_unknown = false) {
   std::uint64_t held = 0;
   std::uint64_t decided = 0;
   for (std::uint64_t seed = 1; seed <= trials(); ++seed) {
-    const History history = weak_history(shape, seed);
-    const ConsistencyVerdict verdict = checked(history);
-    INFO("seed ", seed, "\n", words_of(history));
-    for (const Violation& breach : verdict.breaches) INFO(breach.sentence);
-    REQUIRE(checked(with_first_value(history)).answer == verdict.answer);
-    const bool holds = plainly_so(history);
-    if (verdict.answer == Holds::unknown && may_be_unknown) continue;
-    ++decided;
-    held += holds ? 1 : 0;
-    REQUIRE(verdict.answer == (holds ? Holds::yes : Holds::no));
-    CHECK(verdict.breaches.empty() == holds);
+    const auto compare = [&](const History& history) {
+      const ConsistencyVerdict verdict = checked(history);
+      INFO("seed ", seed, "\n", words_of(history));
+      if (!shape.deletes) REQUIRE(checked(with_first_value(history)).answer == verdict.answer);
+      const bool holds = plainly_so(history);
+      if (verdict.answer == Holds::unknown && may_be_unknown) return holds;
+      ++decided;
+      held += holds ? 1 : 0;
+      REQUIRE(verdict.answer == (holds ? Holds::yes : Holds::no));
+      CHECK(verdict.breaches.empty() == holds);
+      return holds;
+    };
+    compare(weak_history(shape, seed));
+    if (seed % 10 == 0) grow_read_by_read(shape, seed, compare);
   }
   CHECK(held > decided / 20);
   CHECK(held < decided - decided / 20);
@@ -294,11 +338,12 @@ TEST_CASE("sequential consistency is checked as every interleaving says") {
   both_verdicts({8, 3, 2, false, false}, checked(Model::reg), plain(Model::reg));
   both_verdicts({8, 3, 2, false, true}, checked(Model::cas_register), plain(Model::cas_register));
   both_verdicts({8, 3, 2, true, true}, checked(Model::cas_register), plain(Model::cas_register));
-  for (const Model model : {Model::queue, Model::lock, Model::counter, Model::set,
-                            Model::append_list, Model::kv, Model::multi_register}) {
+  both_verdicts({8, 3, 2, true, true, false, true}, checked(Model::kv), plain(Model::kv));
+  for (const Model model : {Model::queue, Model::lock, Model::fenced_lock, Model::counter,
+                            Model::set, Model::append_list, Model::kv, Model::multi_register}) {
     CAPTURE(name_of(model));
     for (std::uint64_t seed = 1; seed <= trials() / 10; ++seed) {
-      Shape shape{6, 3, 3, 4, 2, true};
+      Shape shape{6, 3, 3, 4, 2, true, model == Model::fenced_lock};
       shape.initial = seed % 2 == 0;
       const History history = RandomHistory(model, shape, seed).make();
       const ConsistencyVerdict verdict = judge_sequential(history, model, {});
@@ -416,8 +461,8 @@ TEST_CASE("bounded staleness is checked as the plain search says" * doctest::tes
     bound.versions = versions;
     for (const bool unique : {true, false}) {
       both_verdicts(
-          {8, 4, 1, unique, !unique, !unique},
-          [&](const History& h) { return judge_staleness(h, Model::cas_register, bound, {}); },
+          {8, 4, 1, unique, !unique, !unique, versions == 2},
+          [&](const History& h) { return judge_staleness(h, Model::kv, bound, {}); },
           [&](const History& h) {
             std::vector<bool> taken(h.operations.size(), false);
             return plainly_stale(h, {nil}, versions, taken);
@@ -472,6 +517,28 @@ TEST_CASE("repeated values and a refused cas never cause a wrong verdict") {
         return some(0);
       },
       true);
+}
+
+TEST_CASE("a census of the reasons of the weaker models") {
+  const std::array shapes{WeakShape{9, 3, 2}, WeakShape{9, 3, 1}, WeakShape{9, 3, 2, false, true},
+                          WeakShape{9, 3, 2, true, true, true, true}};
+  Census census;
+  for (const std::string name :
+       {"sequential", "causal", "session", "monotonic-reads", "monotonic-writes",
+        "read-your-writes", "writes-follow-reads", "bounded-staleness=1", "bounded-staleness=2",
+        "bounded-staleness=2ns"}) {
+    const std::optional<WantedConsistency> model = parse_consistency(name);
+    REQUIRE(model);
+    for (std::uint64_t seed = 1; seed <= census_size; ++seed) {
+      History history = weak_history(shapes[seed % shapes.size()], seed);
+      // Most of these models cannot judge a key with appends.
+      if (RecordedOperation& op = history.operations[0];
+          seed % 9 == 0 && op.action == Action::write)
+        op.action = Action::append;
+      count_verdict(census, name, judge_consistency(history, Model::kv, *model, {}));
+    }
+  }
+  census.check("extensions/histories/census_weaker");
 }
 
 TEST_CASE("a violation names the session and the order of its reads") {

@@ -4,6 +4,7 @@
 
 #include "sim/extensions/histories/explanations/report.h"
 #include "sim/extensions/histories/reading/read.h"
+#include "tests/extensions/histories/census.h"
 #include "tests/extensions/histories/page_data.h"
 #include "tests/history/histories.h"
 #include "tests/support/figures.h"
@@ -143,6 +144,31 @@ TEST_CASE("queues, locks, counters and sets have their own words") {
   set.add(1, Action::add, 1, 1, 2).add(2, Action::read, both, 3, 4);
   texts += labelled("an element from nowhere", set.explain());
   check_golden("extensions/histories/models", texts);
+}
+
+TEST_CASE("a census of the reasons and the costs of linearizability") {
+  Census census;
+  for (const Model model :
+       {Model::reg, Model::cas_register, Model::kv, Model::queue, Model::lock, Model::fenced_lock,
+        Model::counter, Model::append_list, Model::set, Model::consensus, Model::multi_register}) {
+    const std::string name(name_of(model));
+    for (std::uint64_t seed = 1; seed <= 240; ++seed) {
+      Shape shape{20, 4, seed % 2 * 3, seed % 3 * 3, 16, true};
+      shape.answers = model == Model::fenced_lock || seed % 5 < 2;
+      shape.initial = seed % 7 < 2;
+      History history = RandomHistory(model, shape, seed).make();
+      for (RecordedOperation& op : history.operations) op.slot = never;
+      LinearizabilityCheck check(history, model, {});
+      check.finish();
+      census.add_cost(name, check.nodes());
+      if (check.answer() != Linearizability::no) continue;
+      const Explanation why = explain(history, model, check.objects()[0]);
+      std::string text = why.sentence;
+      for (const std::string& state : why.states) text += "; " + state;
+      census.count(name, text, why.core);
+    }
+  }
+  census.check("extensions/histories/census_linearizability");
 }
 
 TEST_CASE("every core fails by itself and is minimal") {

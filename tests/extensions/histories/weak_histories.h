@@ -10,6 +10,8 @@
 
 #include "sim/base/random.h"
 #include "sim/extensions/histories/reading/read.h"
+#include "sim/history/weaker/consistency.h"
+#include "tests/extensions/histories/census.h"
 
 namespace ballast::history {
 
@@ -17,6 +19,20 @@ namespace ballast::history {
 inline std::uint64_t trials() {
   const char* more = std::getenv("BALLAST_FUZZ");
   return more == nullptr ? 3000 : std::strtoull(more, nullptr, 10);
+}
+
+// A census takes this many histories, however many the oracles get.
+constexpr std::uint64_t census_size = 1000;
+
+inline void count_verdict(Census& census, const std::string& model,
+                          const ConsistencyVerdict& verdict) {
+  for (const Violation& each : verdict.breaches)
+    census.count(model + " violated", each.sentence, each.operations);
+  for (const std::string& each : verdict.unchecked)
+    census.count(model + " unchecked", each, OperationList{});
+  for (const Note& each : verdict.notes)
+    census.count(model + " " + std::string(each.code), each.message, OperationList{});
+  census.add_cost(model, verdict.configurations);
 }
 
 // Sessions that read and write a few keys. A read returns what is there, or something older, or
@@ -28,6 +44,7 @@ struct WeakShape {
   bool unique = true;
   bool cas = false;
   bool restores = false;  // Some writes bring back the initial value.
+  bool deletes = false;   // Some are deletes, which may say whether they found something.
 };
 
 inline History weak_history(const WeakShape& shape, std::uint64_t seed) {
@@ -63,11 +80,17 @@ inline History weak_history(const WeakShape& shape, std::uint64_t seed) {
       op.expected = op.action == Action::cas ? seen : nil;
       op.argument = static_cast<Word>(shape.unique ? i + 1 : 1 + random.below(2));
       if (shape.restores && random.below(4) == 0) op.argument = nil;
+      if (shape.deletes && kind == 5) {
+        op.action = Action::delete_;
+        op.argument = nil;
+        op.result = random.below(2) == 0 ? nil : 1;
+      }
       past.push_back(op.argument);
       if (random.below(6) == 0) {
         op.outcome = Observed::unknown;
+        op.result = nil;
         process[s] += static_cast<std::int64_t>(shape.sessions);
-      } else if (op.action == Action::cas && random.below(3) == 0) {
+      } else if (op.action != Action::write && random.below(3) == 0) {
         op.outcome = Observed::refused;
         past.pop_back();
       }
