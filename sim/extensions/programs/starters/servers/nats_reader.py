@@ -14,7 +14,7 @@ import nats_api
 
 MAX_BYTES, SERVERS = int(sys.argv[1]), sys.argv[2:]
 # In version 2.15.1, a value that max_msgs_per_subject has removed can return after a purge and a
-# kill. Remove that limit to look past this bug.
+# kill. Remove that limit to look past this bug, to a rarer one of the same kind.
 STREAMS = {"keys": {"subjects": ["k.*"], "max_msgs_per_subject": 2}, "log": {"subjects": ["log"]}}
 numbers = itertools.count(1)
 unread = {}  # This maps the position of each acknowledged record in the stream to its number.
