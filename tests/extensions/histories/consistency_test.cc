@@ -227,7 +227,8 @@ History with_first_value(History history) {
 // A random history that fails has several short reasons, so a checker that overlooks a long chain
 // of constraints still gets its verdict right. This function grows a history that holds. It begins
 // with a few writes, tries each result for one read after the other, and keeps one that `holds`
-// accepts. So each history that fails has only its newest read to blame.
+// accepts. So a history that fails has only its newest read to blame, unless a cas or a delete
+// among the writes has failed it from the start.
 template <class F>
 void grow_read_by_read(WeakShape shape, std::uint64_t seed, F holds) {
   shape.operations *= 2;
