@@ -400,8 +400,21 @@ class Costs(Case):
                   "liveness", verb="sweep", options="--seeds 1..400 --shrink 0s --trace none")
         # About one run in fifty gets stuck.
         runs = csv.DictReader((self.folder / "out/runs.csv").read_text().splitlines())
-        stuck = [int(run["events"]) for run in runs if run["property"] == "liveness"]
-        self.assertLess(max(stuck), 1_000_000)
+        spent = [self.allowances_spent(run["seed"]) for run in runs
+                 if run["property"] == "liveness"]
+        # The first allowance ends a wait that has long had no answer, and the fifth ends any.
+        self.assertTrue(any(1 <= each < 1.001 for each in spent), spent)
+        self.assertLess(max(spent), 5.001)
+
+    def allowances_spent(self, seed):
+        """Returns what the wait after the healing has cost, in the unit of WaitCost."""
+        self.command(f"run s.json --seed {seed} --profile default --trace none --out out", 1)
+        whole = self.summary()["events"]
+        drawn = shutil.copy(self.folder / "out/scenario.resolved.json", self.folder / "drawn.json")
+        healed = json.loads(drawn.read_text())["duration"]
+        self.command(f"run drawn.json --until {healed} --trace none --out out", (0, 2))
+        before = self.summary()["events"]
+        return (whole - before) / (20 * before + 200_000)
 
     @pytest.mark.long
     def test_a_storm_of_messages_ends(self):
