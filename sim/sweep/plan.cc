@@ -125,19 +125,23 @@ std::string cell_label(const SweepPlan& plan, const SweepCell& cell) {
       {plan.labels_name_files() ? cell.file : "", grid_label(plan.axis_names, cell.values)}, " ");
 }
 
-std::string replay_arguments(const SweepCell& cell) {
+std::string replay_arguments(const SweepCell& cell, const std::string& consent_flags) {
+  const bool has_typed_program = consent_flags.find(" --program ") != std::string::npos;
   std::string text;
   for (std::size_t i = 0; i + 1 < cell.arguments.size(); i += 2) {
-    text += cell.arguments[i] == "--program" ? " --program \"${PROGRAM:?}\""
-                                             : shell_arguments({&cell.arguments[i], 2});
+    if (cell.arguments[i] != "--program")
+      text += shell_arguments({&cell.arguments[i], 2});
+    else if (!has_typed_program)
+      text += " --program \"${PROGRAM:?}\"";
   }
-  return text;
+  return text + consent_flags;
 }
 
-std::string run_command(const SweepCell& cell, std::uint64_t seed) {
+std::string run_command(const SweepCell& cell, std::uint64_t seed,
+                        const std::string& consent_flags) {
   const std::string file = cell.file.starts_with('-') ? "./" + cell.file : cell.file;
   return own_command("run") + shell_quoted(file) + " --seed " + std::to_string(seed) +
-         replay_arguments(cell);
+         replay_arguments(cell, consent_flags);
 }
 
 }  // namespace ballast

@@ -196,9 +196,13 @@ std::string cell_label(const SweepPlan& plan, const SweepCell& cell);
 // Quotes the cell's arguments for a shell, each with a leading space. The value of --program is
 // replaced by the shell variable PROGRAM. That option allows a command to run, and the cell may
 // come from an untrusted part.json, so the user must supply the command.
-std::string replay_arguments(const SweepCell& cell);
+//
+// For the terminal, pass the consent_arguments() that the user has typed. They come last, and their
+// --program takes the place of the variable.
+std::string replay_arguments(const SweepCell& cell, const std::string& consent_flags = {});
 
-// Returns the command that repeats one run: "ballast run FILE --seed N ...".
-std::string run_command(const SweepCell& cell, std::uint64_t seed);
+// Returns the command that repeats one run: "ballast run FILE --seed N", and replay_arguments().
+std::string run_command(const SweepCell& cell, std::uint64_t seed,
+                        const std::string& consent_flags = {});
 
 }  // namespace ballast

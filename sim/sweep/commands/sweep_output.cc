@@ -131,7 +131,7 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
     if (!kind.known_as.empty()) add_verbatim_line(set_aside_advice(kind.known_as));
     if (kind.is_recording_interrupted) {
       add_line("  not recorded yet; --resume records it, and this command repeats the run:");
-      add_verbatim_line(run_command(cell, kind.first.seed) + consent_flags);
+      add_verbatim_line(run_command(cell, kind.first.seed, consent_flags));
       continue;
     }
     const std::string folder = formatted("{}/{}", result_path, failure_folder(kind));
@@ -175,7 +175,7 @@ Result sweep_result(const SweepResult& sweep, const std::string& result_path, bo
       .next = {{"results", visible(result_path)}, {"page", visible(result_path) + "/report.html"}}};
   if (const std::optional<ExampleRun>& first = sweep.sum().first_inconclusive) {
     const SweepCell& cell = plan.cells[first->run % plan.cells.size()];
-    result.next.push_back({"inconclusive", run_command(cell, first->seed) + consent_flags});
+    result.next.push_back({"inconclusive", run_command(cell, first->seed, consent_flags)});
   }
   // Random faults are there to find bugs, and their outages say little about the system.
   const bool reports_outages = !plan.has_random_faults() && sweep.sum().had_faults_or_failures();

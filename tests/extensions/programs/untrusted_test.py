@@ -2,6 +2,7 @@
 import json
 import os
 import pty
+import re
 import shlex
 import shutil
 import subprocess
@@ -156,6 +157,18 @@ class Consent(Case):
         self.command("run node/cell.json --allow-programs", 0, "seed-1 --allow-programs")
         self.command("run node/cell.json", 0, env={"BALLAST_ALLOW_PROGRAMS": "1"})
         self.command("run node/cell.json", 65, env={"BALLAST_ALLOW_PROGRAMS": "0"})
+
+    def test_a_sweep_prints_commands_that_start_the_typed_program(self):
+        (self.here / "busy.json").write_text(json.dumps({
+            "nodes": {"server": {"algorithm": "raft"}}, "budget": {"events": 1000},
+            "workload": {"arrivals": {"poisson": "1000/s"}, "keys": 1,
+                         "operations": {"read": 1, "write": 1}}}))
+        shown = simulator.ballast("sweep", "busy.json", "--seeds=1", "--profile=none",
+                                  "--program=sh node/cell.sh", code=2).stdout
+        self.assertTrue(self.has_started())
+        again, = re.findall(r"\S+ run busy\.json .*", shown)
+        self.assertEqual(subprocess.run(again, shell=True, capture_output=True).returncode, 2)
+        self.assertTrue(self.has_started())
 
     def test_a_typed_program_allows_no_other(self):
         typed = "run node/cell.json --program 'sh node/cell.sh'"
