@@ -127,6 +127,14 @@ class Checks(simulator.Case):
                    "dropped_change_confirmed", check=["liveness"],
                    faults=[order("1s", "add_learner", n) | {"optional": True} for n in (4, 5)])
 
+    def test_a_confirmation_may_leave_after_the_next_command_has_undone_it(self):
+        """The first command asks for the present members, and its answer waits for a write."""
+        for needless, undoing, node in [("add_voter", "remove", 3), ("remove", "add_learner", 5)]:
+            self.play(configured(RAFT, "server", voters=3, parallel_writes=True), 0,
+                      disk={"flush": "50ms"}, check=["liveness"],
+                      faults=[order("2s", needless, node), order("2.001s", undoing, node)])
+            self.assertEqual(self.summary()["checks"]["command_takes_effect"], 1)
+
     def test_lost_copies_are_restored(self):
         self.finds("copies_restored", SHARDS, "directory", "never_repairs", check=["liveness"])
 
