@@ -170,8 +170,14 @@ void Raft::begin_round(Leader& leader, Step<Raft>& step) {
   ++reads.round;
   reads.begun = step.now();
   reads.answered.assign(step.members().size(), false);
-  ask_voters(Heartbeat{term_, reads.round}, step);
-  receive(step.self(), HeartbeatReply{term_, reads.round}, step);
+  ask_for_round(leader, step);
+}
+
+// The leader's own answer makes it count all answers. That matters for a repetition too: if the
+// leader has meanwhile become the only voter, then no other answer will ever come.
+void Raft::ask_for_round(const Leader& leader, Step<Raft>& step) {
+  ask_voters(Heartbeat{term_, leader.reads.round}, step);
+  receive(step.self(), HeartbeatReply{term_, leader.reads.round}, step);
 }
 
 void Raft::receive(NodeId from, const Heartbeat& request, Step<Raft>& step) {

@@ -99,7 +99,7 @@ void Raft::on_timer(Timer timer, Step<Raft>& step) {
       send_heartbeats(*leader, step);
       // Repeat an open round of heartbeats, whose replies may be lost, or renew the lease.
       if (leader->reads.open()) {
-        ask_voters(raft::Heartbeat{term_, leader->reads.round}, step);
+        ask_for_round(*leader, step);
       } else if (config_.reads == raft::Reads::lease) {
         begin_round(*leader, step);
       }

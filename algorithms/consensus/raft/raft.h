@@ -276,6 +276,7 @@ class Raft : public WithMutants<Raft> {
   }
   void read(raft::Leader::Read read, raft::Leader& leader, Step<Raft>& step);
   void begin_round(raft::Leader& leader, Step<Raft>& step);
+  void ask_for_round(const raft::Leader& leader, Step<Raft>& step);
   void end_round(raft::Leader& leader, Step<Raft>& step);
   virtual LogIndex read_index(const raft::Leader& leader) const;
   virtual std::uint64_t confirming_round(const raft::Leader& leader) const;

@@ -304,6 +304,23 @@ TEST_CASE("raft: election quorums must intersect all other quorums, unless unsaf
   CHECK_FALSE(config.problem().empty());
 }
 
+TEST_CASE("raft 6.4: a leader that has become the only voter confirms the reads that wait") {
+  for (const Reads reads : {Reads::read_index, Reads::lease}) {
+    Config config = voting(2);
+    config.reads = reads;
+    config.check_quorum = true;
+    RaftBench node(five, config);
+    node.set_clock(at(1000));  // a restarted node waits before it stands
+    node.be_elected();
+    node.receive(n2, matched(1, 0, 1));
+    CHECK(node.ask(read(1)).replies.empty());
+    node.ask(change(1, Administration::remove, 2));
+    REQUIRE(node.state().commit_index == LogIndex{2});
+    CHECK(node.fire(Timer::heartbeat).replies.size() == 1);
+    CHECK(node.ask(read(2)).replies.size() == 1);
+  }
+}
+
 TEST_CASE("raft bug empty_change_while_joint: a second joint entry follows the first") {
   for (const Bug bug : {Bug{}, Bug{"empty_change_while_joint"}}) {
     CAPTURE(bug);
