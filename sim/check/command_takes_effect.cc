@@ -3,15 +3,17 @@
 
 #include "sim/check/memberships.h"
 #include "sim/protocol/checking/duty.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast {
 namespace {
 
 // A later command may undo the effect, so any membership counts that a node has stated since the
-// command was issued. So does the membership with which the answering node worked at that time.
-// Suppose that a leader is told to add n3, which is a voter already, and that its "ok" waits for
-// the disk. A command to remove n3 may then change the membership before that answer has left, and
-// yet both have been obeyed.
+// command was issued. So does the last one that the answering node had stated before. Suppose that
+// a leader is told to add n3, which is a voter already, and that its "ok" waits for the disk. A
+// command to remove n3 may then change the membership before that answer has left, and yet both
+// have been obeyed. The order of the two commands does not matter: until the removal is stated,
+// nobody can know of it, so it may count as the later one.
 //
 // Transfers of the leadership have a check of their own.
 class CommandTakesEffect final : public Duty {
@@ -20,12 +22,11 @@ class CommandTakesEffect final : public Duty {
 
   void subscribe(Subscriptions& to) override {
     memberships_ = to.tracker<Memberships>();
-    to.subscribe<CommandAnswered, Reconfigured, VotersChanged, Elected>(this);
+    to.subscribe<CommandAnswered, Reconfigured, VotersChanged, SnapshotInstalled, Elected>(this);
   }
-  void on(const Elected&, const StatedFact& heard) {
-    has_voters_ = true;
-    note_membership(heard);  // A node that works with the whole group may never have stated it.
-  }
+  void on(const Elected&, const StatedFact&) { has_voters_ = true; }
+  void on(const SnapshotInstalled&, const StatedFact& heard) { note_reset(heard.node, heard.at); }
+  void crashed(NodeId node, Time at) override { note_reset(node, at); }
   void on(const Reconfigured&, const StatedFact& heard) { note_membership(heard); }
   void on(const VotersChanged&, const StatedFact& heard) { note_membership(heard); }
   void on(const CommandAnswered& command, const StatedFact& heard) {
@@ -45,25 +46,25 @@ class CommandTakesEffect final : public Duty {
   }
 
  private:
-  struct Statement {
-    Time at;
-    NodeId node;
-    Memberships::Stated membership;
-  };
+  using Statements = std::vector<std::pair<Time, Memberships::Stated>>;  // in the order of time
 
-  bool was_fulfilled(const CommandAnswered& command, NodeId answering) const {
-    if (fulfils(memberships_->of(answering), command)) return true;
-    for (auto each = stated_.rbegin(); each != stated_.rend(); ++each) {
-      const bool is_fulfilled = fulfils(each->membership, command);
-      if (each->at >= command.issued && is_fulfilled) return true;
-      if (each->at < command.issued && each->node == answering) return is_fulfilled;
+  bool was_fulfilled(const CommandAnswered& command, NodeId answering) {
+    Memberships::Stated at_issue;
+    for (const auto& [at, membership] : of_node_[answering]) {
+      if (at < command.issued) at_issue = membership;
     }
-    return false;
+    return fulfils(at_issue, command) || fulfils(memberships_->of(answering), command) ||
+           std::ranges::any_of(stated_, [&](const auto& each) {
+             return each.first >= command.issued && fulfils(each.second, command);
+           });
   }
+
+  void note_reset(NodeId node, Time at) { of_node_[node].emplace_back(at, Memberships::Stated{}); }
 
   void note_membership(const StatedFact& heard) {
     const Memberships::Stated membership = memberships_->of(heard.node);
-    stated_.push_back({heard.at, heard.node, membership});
+    stated_.emplace_back(heard.at, membership);
+    of_node_[heard.node].emplace_back(heard.at, membership);
     std::erase_if(open_, [&](const auto& each) { return fulfils(membership, each.second); });
   }
 
@@ -75,7 +76,9 @@ class CommandTakesEffect final : public Duty {
   Memberships* memberships_ = nullptr;
   bool has_voters_ = false;  // other groups give the commands another meaning
   bool any_accepted_ = false;
-  std::vector<Statement> stated_;  // in the order of time
+  Statements stated_;
+  // Also has the whole group wherever Memberships falls back to it without a statement.
+  PerNode<Statements> of_node_;
   std::vector<std::pair<NodeId, CommandAnswered>> open_;
 };
 

@@ -27,6 +27,27 @@ LOCKS = {"duration": "5s", "nodes": {
     "workload": {"clients": 3, "arrivals": {"poisson": "20/s"}, "operations": {"work": 1},
                  "keys": 8, "timeout": "1s"}}
 
+# n1 leads. Any node confirms `add_voter` only together with the next command, which removes n3.
+SLOW_TO_CONFIRM = """import json, sys
+sys.stdin.readline()
+print('{"protocol": 1, "name": "slow", "operations": ["write", "administer"]}', flush=True)
+waiting = []
+for event in map(json.loads, sys.stdin):
+    facts, answered = [], []
+    if event["event"] == "boot":
+        facts = [{"elected": {"term": 1}}] if event["self"] == 1 else []
+    elif event["operation"] == "write":
+        answered = [event]
+    elif event["command"] == "add_voter":
+        waiting.append(event)
+    else:
+        facts = [{"reconfigured": {"index": 1, "voters": 3, "outgoing": 0, "learners": 0}}]
+        answered = [*waiting, event]
+    effects = [{"do": "observe", "fact": each} for each in facts]
+    effects += [{"do": "reply", "request": each["request"]} for each in answered]
+    print(json.dumps({"effects": effects}), flush=True)
+"""
+
 
 def configured(scenario, group, **options):
     scenario = copy.deepcopy(scenario)
@@ -134,6 +155,21 @@ class Checks(simulator.Case):
                       disk={"flush": "50ms"}, check=["liveness"],
                       faults=[order("2s", needless, node), order("2.001s", undoing, node)])
             self.assertEqual(self.summary()["checks"]["command_takes_effect"], 1)
+
+    def test_a_confirmation_may_come_from_a_node_that_has_stated_no_membership(self):
+        (self.folder / "node.py").write_text(SLOW_TO_CONFIRM)
+        faults = [{"at": at, "administer": {"nodes": 2, "command": command, "node": 3}}
+                  for at, command in [("500ms", "add_voter"), ("600ms", "remove")]]
+        self.play({"duration": "1s", "nodes": {"s": {"count": 3, "program": "python3 node.py"}},
+                   "workload": {"operations": {"write": 1}}}, 0, faults=faults,
+                  check=["liveness", {"except": "linearizable"}])
+        self.assertEqual(self.summary()["checks"]["command_takes_effect"], 1)
+
+    def test_a_membership_that_was_replaced_before_the_command_does_not_count(self):
+        self.play(configured(RAFT, "server", voters=3, bug="dropped_change_confirmed"), 1,
+                  options="--set parallel_writes=true", disk={"flush": "50ms"}, check=["liveness"],
+                  faults=[order("2s", "add_learner", 5), order("2.001s", "remove", 5)])
+        self.require_violation("command_takes_effect")
 
     def test_lost_copies_are_restored(self):
         self.finds("copies_restored", SHARDS, "directory", "never_repairs", check=["liveness"])
