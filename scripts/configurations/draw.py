@@ -151,7 +151,12 @@ class Draw:
                 others.append("until")
             lasting = ("for",) if not is_instant and self.plan.maybe(0.8) else ()
             given = {"id": f"f{number}", "optional": True}
-            result.append(self.fill(fault, given, chosen + lasting, others))
+            drawn = self.fill(fault, given, chosen + lasting, others)
+            # A fault that fires at every event must be brief, or thousands pile up, and one
+            # configuration takes as long as a hundred others.
+            if drawn.get("when", {}).get("repeated") and not is_instant and "until" not in drawn:
+                drawn["for"] = text(self.seconds / 200)
+            result.append(drawn)
         return result
 
     def script(self, option, _):
