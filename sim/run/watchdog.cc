@@ -1,6 +1,7 @@
 #include "sim/run/watchdog.h"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <ctime>
 #include <mutex>
@@ -32,9 +33,14 @@ struct WatchedHandler {
   Duration first_cpu_time;
 };
 
+// The thread allocates memory only while it starts and while it polls. A fork at such a time could
+// leave the child with a locked allocator.
+std::atomic<bool> is_starting = false;
 std::mutex polling;
 
 void poll_forever(void (*report)(StuckHandler&)) {
+  is_starting = false;
+  is_starting.notify_all();
   std::vector<WatchedHandler> running;
   for (;;) {
     std::this_thread::sleep_for(std::chrono::nanoseconds(poll_interval.ns));
@@ -65,9 +71,13 @@ std::string StuckHandler::description() const {
 }
 
 void watch_for_endless_handlers(void (*report)(StuckHandler&)) {
+  is_starting = true;
   std::thread(poll_forever, report).detach();
 }
 
-void stop_watching_handlers() { polling.lock(); }
+void stop_watching_handlers() {
+  is_starting.wait(true);
+  polling.lock();
+}
 
 }  // namespace ballast
