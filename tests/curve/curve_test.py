@@ -141,6 +141,7 @@ class Curve(simulator.Case):
         self.ballast("curve", "s.json", "--load", "100,400", "--objective", "p99=46.2ms",
                      "--no-plot", "--no-bottleneck", timeout=600)
 
+    @pytest.mark.long
     def test_long_timeouts_do_not_prolong_an_overload(self):
         self.curve(ENDPOINTS, "--no-bottleneck --set workload.timeout=1d "
                               "--set balancer.config.timeout=1d")
