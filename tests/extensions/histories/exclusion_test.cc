@@ -22,7 +22,8 @@ struct Span {
 // others. So all ranks are one higher than those of the history.
 std::vector<Span> spans_of(const History& history, std::uint32_t object) {
   std::vector<Span> spans;
-  std::map<Word, std::size_t> open;  // by owner
+  // This maps each owner to the index of the span that it has not yet released.
+  std::map<Word, std::size_t> open;
   const Holder first = holder_of(history.initial_of(object), history.values);
   if (first.owner != nil || first.token != nil) {
     RecordedOperation& acquire = spans.emplace_back().acquire;

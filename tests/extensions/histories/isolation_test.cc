@@ -611,6 +611,7 @@ TEST_CASE("the greedy order explains most histories of a serial store") {
       ++serial;
       explained += is_serial(history, model, extra, order) ? 1 : 0;
     }
+    REQUIRE(serial > 100);
     CHECK(explained >= serial - serial / 100);
   }
 }

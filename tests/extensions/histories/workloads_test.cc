@@ -129,7 +129,11 @@ void draw_long_fork(History& history, Stream& random) {
 // Two reads of the same registers fork if each has seen a write that the other has not.
 Holds plain_long_fork(const History& history) {
   std::size_t writes = 0;
-  std::vector<std::pair<std::set<Word>, std::set<Word>>> reads;  // the keys, and those with a 1
+  struct Read {
+    std::set<Word> keys;
+    std::set<Word> keys_seen_written;
+  };
+  std::vector<Read> reads;
   for (const RecordedOperation& op : history.operations) {
     const std::vector<Access> all = accesses_of(op.argument, history.values);
     if (all.empty()) continue;
