@@ -55,8 +55,8 @@ def configured(scenario, group, **options):
     return scenario
 
 
-def order(at, command, node):
-    return {"at": at, "administer": {"nodes": "leader", "command": command, "node": node}}
+def order(at, command, node, to="leader"):
+    return {"at": at, "administer": {"nodes": to, "command": command, "node": node}}
 
 
 class Bounds(simulator.Case):
@@ -148,18 +148,20 @@ class Checks(simulator.Case):
                    "dropped_change_confirmed", check=["liveness"],
                    faults=[order("1s", "add_learner", n) | {"optional": True} for n in (4, 5)])
 
-    def test_a_confirmation_may_leave_after_the_next_command_has_undone_it(self):
-        """The first command asks for the present members, and its answer waits for a write."""
-        for needless, undoing, node in [("add_voter", "remove", 3), ("remove", "add_learner", 5)]:
-            self.play(configured(RAFT, "server", voters=3, parallel_writes=True), 0,
-                      disk={"flush": "50ms"}, check=["liveness"],
-                      faults=[order("2s", needless, node), order("2.001s", undoing, node)])
+    def test_a_deposed_leader_confirms_no_members_that_were_replaced(self):
+        """Each command to n1 asks for the members that n1 knows, after the others changed them."""
+        for needless, undoing, node in ("add_voter", "remove", 4), ("remove", "add_voter", 5):
+            faults = [order("1s", "transfer_leadership", 1),
+                      {"at": "1.5s", "isolate": 1, "for": "2s"}, order("2.5s", undoing, node),
+                      order("3s", needless, node, to=1) | {"optional": True}]
+            self.play(configured(RAFT, "server", voters=4), 0, duration="4s", check=["liveness"],
+                      faults=faults)
+            self.assertEqual(self.summary()["faults"][-1]["outcome"], "unknown")
             self.assertEqual(self.summary()["checks"]["command_takes_effect"], 1)
 
     def test_a_confirmation_may_come_from_a_node_that_has_stated_no_membership(self):
         (self.folder / "node.py").write_text(SLOW_TO_CONFIRM)
-        faults = [{"at": at, "administer": {"nodes": 2, "command": command, "node": 3}}
-                  for at, command in [("500ms", "add_voter"), ("600ms", "remove")]]
+        faults = [order("500ms", "add_voter", 3, to=2), order("600ms", "remove", 3, to=2)]
         self.play({"duration": "1s", "nodes": {"s": {"count": 3, "program": "python3 node.py"}},
                    "workload": {"operations": {"write": 1}}}, 0, faults=faults,
                   check=["liveness", {"except": "linearizable"}])

@@ -84,7 +84,7 @@ class Outcomes(Commands):
         self.assertEqual(self.outcomes(quiet, 2, *faults), ["took_effect", "no_effect"])
 
     def test_of_a_repeated_command_one_firing_suffices_also_in_a_replay(self):
-        faults = {"at": "0s", "crash": 4, "for": "7s"}, command(5, "add_voter", 4, every="1s")
+        faults = {"at": "0s", "crash": 4, "for": "7s"}, command(5.5, "add_voter", 4, every="1s")
         outcomes = self.outcomes(group(voters=3), 0, *faults)
         self.assertEqual(set(outcomes), {"refused", "took_effect"})
         self.command("replay out", 0)

@@ -85,6 +85,8 @@ void Raft::ask_voters(const Message& message, Step<Raft>& step) const {
 
 // --- Changes -----------------------------------------------------------------------------------
 
+// A new command goes through the log even if it asks for the present members. A deposed leader
+// would otherwise confirm the vote of a node that its successor has removed.
 void Raft::change_configuration(const Request& request, Leader& leader, Step<Raft>& step) {
   if (const auto why = why_no_change_of_members(request.command, step.members(), config_.quorums);
       !why.empty())
@@ -93,7 +95,7 @@ void Raft::change_configuration(const Request& request, Leader& leader, Step<Raf
   const Configuration next = configuration_after(request.command, step.members());
   if (const auto why = why_refused(request.command, next, leader, step); !why.empty()) {
     step.refuse(request.id, why);
-  } else if (next == configuration() && configured_at() <= commit_index_) {
+  } else if (next == configuration() && was_last_change(request.id)) {
     step.reply(request.id, Response{Outcome::ok, 0, {}});  // a retry of a finished change
   } else if (is_changing()) {
     step.reach(Goal::change_refused_overlap);
@@ -170,6 +172,12 @@ bool Raft::endangers_quorum(const Configuration& next, const Leader& leader,
 // of configurations that are two changes apart need not intersect.
 bool Raft::is_changing() const {
   return configured_at() > commit_index_ || configuration().is_joint();
+}
+
+// Whether the latest configuration is committed, and the log still shows that this request made it.
+bool Raft::was_last_change(const RequestId& request) const {
+  const LogIndex index = configured_at();
+  return log_.base_index() < index && index <= commit_index_ && log_[index].request->id == request;
 }
 
 // Ongaro, "bug in single-server membership changes", raft-dev 2015: "a leader may not append a

@@ -383,6 +383,7 @@ class Raft : public WithMutants<Raft> {
   virtual void ask_voters(const Message& message, Step<Raft>& step) const;
   virtual void change_configuration(const Request& request, raft::Leader& leader, Step<Raft>& step);
   virtual bool is_changing() const;
+  bool was_last_change(const RequestId& request) const;
   bool endangers_quorum(const raft::Configuration& next, const raft::Leader& leader,
                         const Step<Raft>& step) const;
   virtual bool has_committed_in_term(const raft::Leader& leader) const;
