@@ -11,6 +11,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "sim/protocol/checking/duty.h"
 #include "tests/support/checks.h"
 #include "tests/support/figures.h"
 
@@ -28,6 +29,7 @@ class Claims {
     checks_.hear(0, {&fact, last_, {}, at_, node, incarnation(node)});
     return last_;
   }
+  Time now() const { return at_; }
   // Lets time pass before the next fact.
   void wait(Duration span) { at_ += span; }
   // The run comes to its end.
@@ -53,6 +55,11 @@ class Claims {
   void fork() { checks_ = Checks(checks_); }
 
   bool accepted() const { return checks_.violations().empty(); }
+  // Whether a duty would wait for something, if the healing came now.
+  bool is_in_debt() const {
+    Duty* duty = checks_.all_of<Duty>().at(0);
+    return duty->begin({}) && duty->debt({}).has_value();
+  }
   // The first violation. Throws std::out_of_range if there is none.
   const Violation& violation() const { return checks_.violations().all().at(0); }
   // The numbers, times and nodes in its sentence; see figures.h.

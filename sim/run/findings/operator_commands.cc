@@ -39,32 +39,23 @@ bool OperatorCommands::is_wanted() const {
 
 void OperatorCommands::on_event(const StatedFact& heard) {
   const std::size_t group = run_.observer.group_of(heard.node);
+  CommittedMemberships& memberships = memberships_[group];
   if (const auto* committed = heard.fact->get_if<Committed>()) {
-    groups_[group].states_commits = true;
-    nodes_[heard.node].commit_index = committed->index;
+    memberships.on(*committed, heard);
   } else if (const auto* reconfigured = heard.fact->get_if<Reconfigured>()) {
-    nodes_[heard.node].uncommitted = *reconfigured;
-  } else {
-    if (const auto* changed = heard.fact->get_if<VotersChanged>())
-      add_membership({LogIndex{changed->from.value}, changed->voters}, heard);
-    if (const auto* answer = heard.fact->get_if<CommandAnswered>()) {
-      const bool is_from_client = group == run_.scenario.groups.size();
-      answers_.push_back({*answer, heard.at, is_from_client ? answer->sent_to : heard.node});
-    }
-    return;
+    memberships.on(*reconfigured, heard);
+  } else if (const auto* changed = heard.fact->get_if<VotersChanged>()) {
+    memberships.on(*changed, heard);
+  } else if (const auto* snapshot = heard.fact->get_if<SnapshotInstalled>()) {
+    memberships.on(*snapshot, heard);
+  } else if (const auto* answer = heard.fact->get_if<CommandAnswered>()) {
+    const bool is_from_client = group == run_.scenario.groups.size();
+    answers_.push_back({*answer, heard.at, is_from_client ? answer->sent_to : heard.node});
   }
-  NodeState& node = nodes_[heard.node];
-  if (node.uncommitted &&
-      (node.uncommitted->index <= node.commit_index || !groups_[group].states_commits))
-    add_membership(*std::exchange(node.uncommitted, std::nullopt), heard);
 }
 
-// A node that lags or restarts states older memberships again. A joint one is only half a change.
-void OperatorCommands::add_membership(const Reconfigured& membership, const StatedFact& heard) {
-  std::vector<CommittedMembership>& known = groups_[run_.observer.group_of(heard.node)].memberships;
-  const bool is_old =
-      !known.empty() && known.back().index && membership.index <= known.back().index;
-  if (!is_old && membership.outgoing == 0) known.push_back({{membership}, heard.at});
+void OperatorCommands::on_crash(NodeId node) {
+  memberships_[run_.observer.group_of(node)].crashed(node, run_.world.now());
 }
 
 // Returns null if nobody has answered, or if only followers have, while another node was silent.
@@ -92,14 +83,14 @@ std::optional<Time> OperatorCommands::time_of_change(const Fault& fault, std::si
   const auto fulfils = [&](const Memberships::Stated& each) {
     return each.fulfils(order.command, order.value(), all);
   };
-  const std::vector<CommittedMembership>& known = groups_[group].memberships;
+  const std::vector<CommittedMemberships::Entry>& known = memberships_[group].all();
   // The log of a real server shows only the voters.
   const bool is_black_box = run_.scenario.groups[group].traits().black_box.has_value();
   if (known.empty() || (is_black_box && order.command == Administration::add_learner))
     return accepted_at;
-  const auto later = std::ranges::lower_bound(known, fault.at, {}, &CommittedMembership::at);
-  if (later == known.begin() ? fulfils({}) : fulfils(later[-1])) return accepted_at;
-  const auto first = std::find_if(later, known.end(), fulfils);
+  if (fulfils(memberships_[group].before(fault.at))) return accepted_at;
+  const auto first = std::ranges::find_if(
+      known, [&](const auto& each) { return each.at >= fault.at && fulfils(each); });
   if (first == known.end()) return std::nullopt;
   // Without an answer, a later command may be the cause. A real server may also change its members
   // by itself, as Consul does with a dead one.

@@ -7,7 +7,7 @@
 #include <set>
 #include <vector>
 
-#include "sim/check/memberships.h"
+#include "sim/check/committed_memberships.h"
 #include "sim/run/report.h"
 #include "sim/run/run_view.h"
 
@@ -20,7 +20,7 @@ class OperatorCommands final : public EventListener {
   // Whether this must listen to the run. Nobody reads what has become of a sweep's random commands.
   bool is_wanted() const;
   void on_event(const StatedFact& heard) override;
-  void on_crash(NodeId node) override { nodes_[node] = {}; }
+  void on_crash(NodeId node) override;
 
   // Judges the commands so far. Call this once, before the liveness check heals any node.
   Report end_duration();
@@ -33,19 +33,7 @@ class OperatorCommands final : public EventListener {
     Time at;
     NodeId by;  // This is `sent_to` if a client has passed the answer on.
   };
-  struct CommittedMembership : Memberships::Stated {
-    Time at;
-  };
-  struct NodeState {
-    LogIndex commit_index;
-    std::optional<Reconfigured> uncommitted;
-  };
-  struct GroupState {
-    bool states_commits = false;
-    std::vector<CommittedMembership> memberships;  // They are in the order of time.
-  };
 
-  void add_membership(const Reconfigured& membership, const StatedFact& heard);
   const StatedAnswer* decisive_answer(const Fault& fault) const;
   CommandResult result_of(const Fault& fault) const;
   std::optional<Time> time_of_effect(const Fault& fault, const StatedAnswer* answer) const;
@@ -60,8 +48,8 @@ class OperatorCommands final : public EventListener {
 
   const RunView run_;
   std::vector<StatedAnswer> answers_;
-  PerNode<NodeState> nodes_;
-  std::vector<GroupState> groups_{run_.scenario.groups.size() + 1};  // The last has the clients.
+  // There is one for each group, and a last one for the clients.
+  std::vector<CommittedMemberships> memberships_{run_.scenario.groups.size() + 1};
   std::map<std::size_t, CommandResult> results_;  // The keys index FaultInjector::history().
   std::set<std::size_t> effective_entries_;       // These index the scenario's faults.
 };
