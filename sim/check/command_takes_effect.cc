@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <span>
 #include <vector>
 
 #include "sim/check/committed_memberships.h"
@@ -8,16 +9,14 @@
 namespace ballast {
 namespace {
 
-// A later command may undo the effect, so any membership counts that a node has stated since the
-// command was issued. So does the last one that the answering node had stated before. Suppose that
-// a leader is told to add n3, which is a voter already, and that its "ok" waits for the disk. A
-// command to remove n3 may then change the membership before that answer has left, and yet both
-// have been obeyed. The order of the two commands does not matter: until the removal is stated,
-// nobody can know of it, so it may count as the later one.
+// A confirmed command needs a committed membership that is what it asks for: the one that was in
+// force at its issue, or any later one, because the next command may undo the effect. What a single
+// node believes does not count. So a deposed leader that has not heard of the removal of n3 must
+// not confirm that n3 votes, and a follower that catches up through old memberships excuses nobody.
 //
-// An outdated membership never counts, whichever node still has it. It is outdated if the group had
-// committed a later one when the command was issued. So a deposed leader that has not heard of the
-// removal of n3 must not confirm that n3 votes, and a follower that catches up excuses nobody.
+// Commands that overlap may count in either order. Suppose that n3 is a voter, and that one command
+// adds it while another removes it. Both may be confirmed, and n3 may be gone in the end. That is
+// wrong only if the confirming node had stated the removal before the addition was issued.
 //
 // Transfers of the leadership have a check of their own.
 class CommandTakesEffect final : public Duty {
@@ -26,89 +25,92 @@ class CommandTakesEffect final : public Duty {
 
   void subscribe(Subscriptions& to) override {
     committed_ = to.tracker<CommittedMemberships, Reconfigured, VotersChanged>();
+    memberships_ = to.tracker<Memberships>();
     to.subscribe<CommandAnswered, Reconfigured, VotersChanged, SnapshotInstalled, Elected>(this);
   }
   void on(const Elected&, const StatedFact&) { has_voters_ = true; }
   void on(const SnapshotInstalled&, const StatedFact& heard) { note_reset(heard.node, heard.at); }
   void crashed(NodeId node, Time at) override { note_reset(node, at); }
-  void on(const Reconfigured& fact, const StatedFact& heard) { note_membership(fact, heard); }
-  void on(const VotersChanged& fact, const StatedFact& heard) {
-    note_membership({LogIndex{fact.from.value}, fact.voters}, heard);
-  }
+  void on(const Reconfigured&, const StatedFact& heard) { note_membership(heard); }
+  void on(const VotersChanged&, const StatedFact& heard) { note_membership(heard); }
   void on(const CommandAnswered& command, const StatedFact& heard) {
     if (command.outcome != Outcome::ok || !changes_members(command.command)) return;
     any_accepted_ = true;
-    if (!was_fulfilled(command, heard.node)) open_.emplace_back(heard.node, command);
+    Confirmation confirmation{command, heard.node, {}, memberships_->of(heard.node)};
+    for (const Entry& each : of_node_[heard.node]) {
+      if (each.at < command.issued) confirmation.known_at_issue = each;
+    }
+    open_.push_back(confirmation);
   }
 
   bool begin(const Healing&) override { return has_voters_ && any_accepted_; }
   std::optional<Debt> debt(const Healing&) override {
+    std::erase_if(open_, [&](const Confirmation& each) {
+      return committed_->is_certain() ? is_committed(each) : is_stated(each);
+    });
     if (open_.empty()) return std::nullopt;
-    const auto& [node, command] = open_.front();
-    return Debt{node,
+    const Confirmation& first = open_.front();
+    return Debt{first.node,
                 Sentence("{} accepted the command {} of {}, but no membership has followed it",
-                         node, command.command, command.issued),
+                         first.node, first.command.command, first.command.issued),
                 open_.size()};
   }
 
  private:
-  using Membership = Memberships::Stated;
-  struct Statement {
-    Time at;
-    std::optional<Membership> membership;  // There is none after a crash or a snapshot.
+  using Entry = CommittedMemberships::Entry;
+  struct Confirmation {
+    CommandAnswered command;
+    NodeId node;  // It has answered, and has known the following memberships.
+    Memberships::Stated known_at_issue;
+    Memberships::Stated known_at_answer;
   };
 
-  bool was_fulfilled(const CommandAnswered& command, NodeId answering) {
-    std::optional<Membership> at_issue, at_answer;
-    for (const auto& [at, membership] : of_node_[answering]) {
-      if (at < command.issued) at_issue = membership;
-      at_answer = membership;
-    }
-    return fulfils(at_issue, command) || fulfils(at_answer, command) ||
-           std::ranges::any_of(stated_, [&](const Statement& each) {
-             return each.at >= command.issued && follows(*each.membership, command);
-           });
+  bool is_committed(const Confirmation& confirmed) const {
+    const CommandAnswered& command = confirmed.command;
+    const std::span<const Entry> later = since(command.issued, committed_->all());
+    if (any_fulfils(later, command)) return true;
+    const LogIndex known = confirmed.known_at_issue.index;
+    const bool knew_of_change = known && std::ranges::count(later, known, &Entry::index) > 0;
+    return !knew_of_change && fulfils(committed_->before(command.issued), command);
   }
 
-  void note_reset(NodeId node, Time at) { of_node_[node].push_back({at, std::nullopt}); }
-
-  void note_membership(const Reconfigured& fact, const StatedFact& heard) {
-    const Membership membership{fact};
-    stated_.push_back({heard.at, membership});
-    of_node_[heard.node].push_back({heard.at, membership});
-    std::erase_if(open_, [&](const auto& each) { return follows(membership, each.second); });
+  // If the commits are unknown, any membership may be the true one, and each node is believed.
+  bool is_stated(const Confirmation& confirmed) const {
+    const CommandAnswered& command = confirmed.command;
+    return any_fulfils(since(command.issued, stated_), command) ||
+           fulfils(confirmed.known_at_issue, command) ||
+           fulfils(confirmed.known_at_answer, command);
   }
 
-  // If the group states no commits, any membership may be rolled back, and none is outdated.
-  Membership committed_at_issue(const CommandAnswered& command) const {
-    return committed_->states_commits() ? committed_->before(command.issued) : Membership{};
+  static std::span<const Entry> since(Time start, std::span<const Entry> all) {
+    return {std::ranges::lower_bound(all, start, {}, &Entry::at), all.end()};
   }
 
-  bool is_outdated(const Membership& membership, const CommandAnswered& command) const {
-    return membership.index < committed_at_issue(command).index;
+  bool any_fulfils(std::span<const Entry> memberships, const CommandAnswered& command) const {
+    return std::ranges::any_of(memberships,
+                               [&](const Entry& each) { return fulfils(each, command); });
   }
 
-  // Judges a membership that any node has stated after the issue.
-  bool follows(const Membership& membership, const CommandAnswered& command) const {
-    return !is_outdated(membership, command) &&
-           membership.fulfils(command.command, command.value, all_);
+  bool fulfils(const Memberships::Stated& membership, const CommandAnswered& command) const {
+    return membership.fulfils(command.command, command.value, all_);
   }
 
-  // Judges what the answering node knew. The committed membership stands in for nothing, and for an
-  // outdated one.
-  bool fulfils(const std::optional<Membership>& known, const CommandAnswered& command) const {
-    return follows(known && !is_outdated(*known, command) ? *known : committed_at_issue(command),
-                   command);
+  void note_reset(NodeId node, Time at) { of_node_[node].push_back({{}, at}); }
+
+  void note_membership(const StatedFact& heard) {
+    stated_.push_back({memberships_->of(heard.node), heard.at});
+    of_node_[heard.node].push_back(stated_.back());
   }
 
   std::uint64_t all_;
   CommittedMemberships* committed_ = nullptr;
+  Memberships* memberships_ = nullptr;
   bool has_voters_ = false;  // other groups give the commands another meaning
   bool any_accepted_ = false;
-  // Both are in the order of time.
-  std::vector<Statement> stated_;
-  PerNode<std::vector<Statement>> of_node_;
-  std::vector<std::pair<NodeId, CommandAnswered>> open_;
+  std::vector<Entry> stated_;  // in the order of time
+  // Also has the whole group wherever Memberships falls back to it without a statement.
+  PerNode<std::vector<Entry>> of_node_;
+  std::vector<Confirmation> open_;
 };
 
 const RegisterCheck<CommandTakesEffect> command_takes_effect_check({

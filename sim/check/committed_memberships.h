@@ -4,7 +4,6 @@
 #pragma once
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -23,26 +22,30 @@ class CommittedMemberships final : public FactListener {
     to.subscribe<Reconfigured, VotersChanged, Committed, SnapshotInstalled>(this);
   }
   void on(const Reconfigured& fact, const StatedFact& heard) {
-    nodes_[heard.node].uncommitted = fact;
-    add_if_committed(heard);
+    std::vector<Reconfigured>& pending = nodes_[heard.node].pending;
+    std::erase_if(pending, [&](const Reconfigured& each) { return each.index >= fact.index; });
+    pending.push_back(fact);
+    add_committed(heard);
+    if (!states_commits_ && fact.index) add(fact, heard.at);
   }
   void on(const VotersChanged& fact, const StatedFact& heard) {
     states_commits_ = true;
-    add({LogIndex{fact.from.value}, fact.voters}, heard);
+    add({LogIndex{fact.from.value}, fact.voters}, heard.at);
   }
   void on(const Committed& fact, const StatedFact& heard) {
-    states_commits_ = true;
+    // Until now, each change was taken for committed when it was stated.
+    if (!std::exchange(states_commits_, true))
+      std::erase_if(entries_, [](const Entry& each) { return each.index != LogIndex{}; });
     nodes_[heard.node].commit_index = fact.index;
-    add_if_committed(heard);
+    add_committed(heard);
   }
-  // The snapshot may cover another entry at the index of the node's own membership.
-  void on(const SnapshotInstalled&, const StatedFact& heard) {
-    nodes_[heard.node].uncommitted.reset();
-  }
+  // The snapshot may cover other entries at the indexes of the node's own changes.
+  void on(const SnapshotInstalled&, const StatedFact& heard) { nodes_[heard.node].pending.clear(); }
   void crashed(NodeId node, Time) override { nodes_[node] = {}; }
 
-  // If this is false, all() has every membership that was stated, even one that was rolled back.
-  bool states_commits() const { return states_commits_; }
+  // This is false if the group states no commits, or its changes have no index. all() may then have
+  // a membership that was rolled back, or that only a lagging node has.
+  bool is_certain() const { return states_commits_ && !lacks_indexes_; }
   // They are in the order of time.
   const std::vector<Entry>& all() const { return entries_; }
   // Returns the last that was committed before `time`, or else the whole group.
@@ -55,23 +58,29 @@ class CommittedMemberships final : public FactListener {
  private:
   struct NodeState {
     LogIndex commit_index;
-    std::optional<Reconfigured> uncommitted;
+    std::vector<Reconfigured> pending;  // by index
   };
 
-  void add_if_committed(const StatedFact& heard) {
+  void add_committed(const StatedFact& heard) {
     NodeState& node = nodes_[heard.node];
-    if (node.uncommitted && (node.uncommitted->index <= node.commit_index || !states_commits_))
-      add(*std::exchange(node.uncommitted, std::nullopt), heard);
+    while (!node.pending.empty() && node.pending.front().index <= node.commit_index) {
+      add(node.pending.front(), heard.at);
+      node.pending.erase(node.pending.begin());
+    }
   }
 
-  // A node that lags or restarts states older memberships again.
-  void add(const Reconfigured& membership, const StatedFact& heard) {
-    const bool is_old =
-        !entries_.empty() && entries_.back().index && membership.index <= entries_.back().index;
-    if (!is_old && membership.outgoing == 0) entries_.push_back({{membership}, heard.at});
+  void add(const Reconfigured& membership, Time at) {
+    if (membership.outgoing != 0) return;
+    if (!entries_.empty() && membership.index <= entries_.back().index) {
+      const Entry& last = entries_.back();
+      if (last.index) return;  // A node that lags or restarts states older memberships again.
+      lacks_indexes_ |= membership.voters != last.voters || membership.learners != last.learners;
+    }
+    entries_.push_back({{membership}, at});
   }
 
   bool states_commits_ = false;
+  bool lacks_indexes_ = false;
   PerNode<NodeState> nodes_;
   std::vector<Entry> entries_;
 };

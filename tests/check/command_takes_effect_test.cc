@@ -103,6 +103,10 @@ TEST_CASE_FIXTURE(AddingN3, "a membership from before a committed removal excuse
     use(n2, 1, with_n3);
     issue();
   }
+  SUBCASE("the node has a longer log with a change that is never committed") {
+    use(n2, 9, with_n3);
+    issue();
+  }
   SUBCASE("another node catches up") {
     use(n2, 5, without_n3);
     issue();
@@ -113,6 +117,26 @@ TEST_CASE_FIXTURE(AddingN3, "a membership from before a committed removal excuse
   use(n3, 1, with_n3);
   CHECK(is_in_debt());
   use(n1, 6, with_n3);
+  CHECK(is_in_debt());
+  use(n1, 7, without_n3);
+  commit(n1, 7);
+  CHECK_FALSE(is_in_debt());
+}
+
+TEST_CASE_FIXTURE(AddingN3, "a command comes after a change that the node had stated before") {
+  use(n1, 5, without_n3);
+  issue();
+  confirm(n1);
+  commit(n1, 5);
+  CHECK(is_in_debt());
+}
+
+TEST_CASE_FIXTURE(AddingN3, "without indexes, a lagging node cannot refute a confirmation") {
+  use(n1, 0, without_n3);
+  use(n1, 0, with_n3);
+  use(n2, 0, without_n3);
+  issue();
+  confirm(n1);
   CHECK_FALSE(is_in_debt());
 }
 
@@ -126,12 +150,23 @@ TEST_CASE_FIXTURE(AddingN3, "a change in a slot outdates those in earlier slots"
   CHECK_FALSE(is_in_debt());
 }
 
-TEST_CASE("a group that states no commits may have rolled any membership back") {
+TEST_CASE("a change before the first commit may be rolled back") {
   Claims claims("command_takes_effect", group);
-  claims.state(n1, Reconfigured{LogIndex{5}, without_n3});
-  claims.state(n2, Elected{Term{2}});
-  claims.state(n2, CommandAnswered{Administration::add_voter, 3, claims.now(), n2});
-  CHECK_FALSE(claims.is_in_debt());
+  claims.state(n1, Elected{Term{1}});
+  claims.state(n1, Reconfigured{LogIndex{2}, without_n3});
+  bool is_undone = true;
+  SUBCASE("openly, in a group that then commits") {
+    claims.state(n1, Reconfigured{LogIndex{}, with_n3});
+    claims.state(n1, Committed{LogIndex{3}, Term{2}});
+  }
+  SUBCASE("by a crash, in a group that states no commits") { claims.crash(n1); }
+  SUBCASE("by a snapshot, likewise") { claims.state(n1, SnapshotInstalled{LogIndex{3}, Term{2}}); }
+  SUBCASE("or not at all") { is_undone = false; }
+  claims.wait(Duration{1'000'000});
+  const Time issued = claims.now();
+  claims.state(n1, Reconfigured{LogIndex{4}, without_n3});
+  claims.state(n1, CommandAnswered{Administration::add_voter, 3, issued, n1});
+  CHECK(claims.is_in_debt() != is_undone);
 }
 
 TEST_CASE("a snapshot does not commit the membership that it replaces") {
