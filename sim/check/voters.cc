@@ -5,8 +5,6 @@
 #include <iterator>
 #include <utility>
 
-#include "sim/check/memberships.h"
-
 namespace ballast {
 
 bool has_majority(std::uint64_t voters, const std::vector<NodeId>& nodes) {
@@ -93,6 +91,7 @@ bool Voters::forget(NodeId node) {
 bool Voters::take(const Reconfigured& reconfigured, NodeId node) {
   std::vector<VoterSet>& known = known_[node].sets;
   if (group_.removed_nodes_leave) {
+    if (reconfigured.index > newest_.index) newest_ = {reconfigured};
     const bool was_voter = known.empty() || Memberships::has(known.back().voters, node);
     if (Memberships::Stated{reconfigured}.is_member(node)) {
       std::erase(removed_, node);
@@ -160,7 +159,7 @@ std::vector<NodeId> Voters::present() const {
 bool Voters::can_go_on(std::vector<NodeId> nodes) const {
   std::erase_if(nodes, [&](NodeId node) {
     return !std::binary_search(group_.nodes.begin(), group_.nodes.end(), node) ||
-           std::ranges::count(removed_, node) > 0;
+           std::ranges::count(removed_, node) > 0 || !newest_.is_member(node);
   });
   std::vector<NodeId> left;
   while (!nodes.empty()) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "sim/check/memberships.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/checking/per_node.h"
 
@@ -87,6 +88,9 @@ class Voters {
   std::uint64_t voters_of_black_box_ = 0;
   PerNode<Known> known_;
   std::vector<NodeId> removed_;  // They have stated their own removal; see Group.
+  // If removed nodes leave, this is the newest membership that any node has stated. A node that it
+  // leaves out may be told so at any time, and never states that.
+  Memberships::Stated newest_;
   std::vector<VoterSet> present_;
   std::optional<NodeId> leader_;  // This is 0 once the latest leader has crashed.
 };

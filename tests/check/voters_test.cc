@@ -61,6 +61,18 @@ TEST_CASE("a node that was removed and does not know it makes no quorum") {
   CHECK(voters.can_go_on({n1, n2, n3}));
 }
 
+TEST_CASE("if removed nodes leave, a removal counts as soon as any node uses it") {
+  for (const bool leave : {true, false}) {
+    Voters voters({.name = "server", .nodes = {n1, n2, n3}, .removed_nodes_leave = leave});
+    hear(voters, n1, Reconfigured{{4}, set_of({1, 3}), 0, 0});
+    hear(voters, n3, Reconfigured{{2}, set_of({1, 2, 3}), 0, 0});
+    CHECK(voters.can_go_on({n2, n3}) != leave);
+    CHECK(voters.can_go_on({n1, n3}));
+    hear(voters, n1, Reconfigured{{6}, set_of({1, 2, 3}), 0, 0});
+    CHECK(voters.can_go_on({n2, n3}));
+  }
+}
+
 TEST_CASE("a node that boots or installs a snapshot begins with all members") {
   Voters voters(group());
   for (const bool boots : {true, false}) {
