@@ -106,7 +106,7 @@ bool Config::can_reach(std::size_t goal) const {
     case Goal::joint_left_by_another_leader:
       return voters > 0 && !has_rules_of_etcd();
     case Goal::committed_before_own_write:
-      return parallel_writes && !is_product;
+      return parallel_writes && !waits_for_each_write();
     case Goal::retry_answered_from_session:
       return deduplicate;
     case Goal::pipelined:

@@ -198,7 +198,8 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   bool parallel_writes = false;
   QuorumSystem quorums;
   bool unsafe_quorums = false;
-  bool is_product = false;  // `like` was given
+  // `like` was given. A written scenario loses this, so no step of a node may depend on it.
+  bool is_product = false;
   MachineKind machine = MachineKind::register_;
   Bug bug = {};
   bool ticks = false;
@@ -236,6 +237,13 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   // Whether some messages of a leader do not wait for its disk. The leader then tracks its own
   // writes with the message Written.
   bool overtakes_disk() const { return parallel_writes || heartbeats_are_independent(); }
+
+  // The leader of etcd sends entries while it writes them, but then waits for its disk before it
+  // sends or commits anything else. So fast followers do not hide its slow disk, and they replace
+  // it if that disk hangs.
+  bool waits_for_each_write() const {
+    return parallel_writes && heartbeats == Heartbeats::after_flush;
+  }
 
   Traits traits() const override;
   std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
@@ -294,7 +302,8 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
               "heartbeats", &Config::heartbeats,
               "Whether heartbeats wait for the leader's disk. Independent heartbeats are empty and "
               "leave at once: a leader whose disk hangs keeps its followers and commits nothing. "
-              "Default: independent with empty_heartbeats, else after_flush.")
+              "Default: independent with empty_heartbeats, else after_flush. With parallel_writes, "
+              "they wait only if after_flush is given.")
               .under("Timing"),
           field("pre_vote", &Config::pre_vote,
                 "Whether a node checks that it could win an election before it increments its term "
@@ -359,7 +368,9 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
               "parallel_writes", &Config::parallel_writes,
               "Whether a leader sends entries while its own disk is still writing them. The leader "
               "counts itself once the write is durable; if a quorum of followers is faster, it "
-              "commits and answers without waiting for its disk (dissertation 10.2.1).")
+              "commits and answers without waiting for its disk (dissertation 10.2.1). With "
+              "heartbeats: after_flush, it instead waits for that write before it commits, and "
+              "before it sends later entries, as etcd does.")
               .under("Throughput"),
           field(
               "quorums", &Config::quorums,

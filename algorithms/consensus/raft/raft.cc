@@ -355,6 +355,7 @@ void Raft::start_replication(Step<Raft>& step) {
   leader.term_written = elected_by_others;
   leader.progress.assign(step.members().size(), {log_.last_index().next(), LogIndex{}});
   if (elected_by_others) leader.progress[self].match_index = log_.last_index();
+  leader.last_in_write = log_.last_index();
   leader.noop_index = log_.last_index().next();
   expect_retries(leader);
   if (config_.strict_reconfig)

@@ -89,6 +89,8 @@ struct Leader {
   std::vector<Progress> progress;  // The leader has an element too.
   // The term is durable. Until then no message of this term may overtake the disk.
   bool term_written = false;
+  // This is the last entry of the leader's present write; see Config::waits_for_each_write().
+  LogIndex last_in_write;
   // The index of this term's no-op. All entries committed in earlier terms precede it.
   LogIndex noop_index;
   // With check_quorum, this says which members have replied since the last check.
@@ -319,6 +321,8 @@ class Raft : public WithMutants<Raft> {
   void send_heartbeats(raft::Leader& leader, Step<Raft>& step) const;
   void send_heartbeat(NodeId to, raft::Leader::Progress& follower, Step<Raft>& step) const;
   void send_more(NodeId to, raft::Leader::Progress& follower, Step<Raft>& step) const;
+  void begin_next_write(raft::Leader& leader, Step<Raft>& step) const;
+  LogIndex last_sendable() const;
   LogIndex last_released(const Step<Raft>& step) const;
   bool has_room(NodeId to, const raft::Leader::Progress& follower, const Step<Raft>& step) const;
   virtual bool take_conflict(raft::Leader::Progress& follower, const raft::AppendReply& reply,

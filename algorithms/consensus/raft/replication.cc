@@ -130,13 +130,15 @@ void Raft::propose(Entry entry, Leader& leader, Step<Raft>& step) {
     step.observe(proposed);
   }
   append(std::move(entry), step);
+  if (leader.progress[position_of(step.self(), step.members())].match_index >= leader.last_in_write)
+    leader.last_in_write = log_.last_index();
   for (std::size_t i = 0; i < leader.progress.size(); ++i) {
     Leader::Progress& member = leader.progress[i];
     if (step.members()[i] == step.self()) {
       member.next_index = log_.last_index().next();
       // If messages can overtake the disk, the leader counts itself only when Written arrives.
       if (!config_.overtakes_disk()) member.match_index = log_.last_index();
-    } else if (has_room(step.members()[i], member, step) &&
+    } else if (last_sendable() == log_.last_index() && has_room(step.members()[i], member, step) &&
                replicates_to(step.members()[i], leader)) {
       send_entries(step.members()[i], member, step);
     }
@@ -160,13 +162,13 @@ bool Raft::has_room(NodeId to, const Leader::Progress& follower, const Step<Raft
 }
 
 void Raft::send_more(NodeId to, Leader::Progress& follower, Step<Raft>& step) const {
-  while (follower.next_index <= log_.last_index() && has_room(to, follower, step)) {
+  while (follower.next_index <= last_sendable() && has_room(to, follower, step)) {
     send_entries(to, follower, step);
   }
 }
 
 void Raft::send_heartbeats(Leader& leader, Step<Raft>& step) const {
-  if (last_released(step) < log_.last_index()) step.reach(Goal::heartbeat_overtook_disk);
+  if (last_released(step) < last_sendable()) step.reach(Goal::heartbeat_overtook_disk);
   for (std::size_t i = 0; i < leader.progress.size(); ++i) {
     const NodeId member = step.members()[i];
     if (member == step.self() || !replicates_to(member, leader)) continue;
@@ -201,8 +203,9 @@ void Raft::send_entries(NodeId to, Leader::Progress& follower, Step<Raft>& step,
   // Dissertation 10.2.1: "the leader can write to its disk in parallel with replicating to the
   // followers": the entries are valid even if the leader's write is lost. An empty heartbeat
   // depends only on the term and on committed entries.
-  const bool rests_on_disk =
-      request.entries.empty() ? !config_.overtakes_disk() : !config_.parallel_writes;
+  const bool rests_on_disk = request.entries.empty()
+                                 ? !config_.overtakes_disk() || config_.waits_for_each_write()
+                                 : !config_.parallel_writes;
   if (rests_on_disk || !std::get<Leader>(role_).term_written) {
     step.send(to, std::move(request));
   } else {
@@ -221,8 +224,11 @@ AppendEntries Raft::request_for(const Leader::Progress& follower, Carry carry,
     request.previous_index = std::min(request.previous_index, last_released(step));
   }
   request.previous_term = log_.term_at(request.previous_index);
-  if (follower.next_index <= log_.last_index() && carry == Carry::entries) {
-    request.entries = log_.from(follower.next_index, config_.commands_per_batch(step.value_size()));
+  if (follower.next_index <= last_sendable() && carry == Carry::entries) {
+    const std::uint64_t count =
+        std::min<std::uint64_t>(config_.commands_per_batch(step.value_size()),
+                                last_sendable().value - request.previous_index.value);
+    request.entries = log_.from(follower.next_index, count);
   }
   const LogIndex last_sent{request.previous_index.value + request.entries.size()};
   request.commit_index = commit_index_to_send(last_sent);
@@ -235,15 +241,30 @@ LogIndex Raft::commit_index_to_send(LogIndex last_sent) const {
   return std::min(commit_index_, last_sent);
 }
 
+// A leader that waits for each write holds later entries back until the present one is durable.
+LogIndex Raft::last_sendable() const {
+  return config_.waits_for_each_write() ? std::get<Leader>(role_).last_in_write : log_.last_index();
+}
+
 // The last entry that may have left this leader; later entries wait for its disk. A heartbeat that
 // overtakes them must not name them as previous entry, or the follower would reject it.
 LogIndex Raft::last_released(const Step<Raft>& step) const {
   const Leader& leader = std::get<Leader>(role_);
   if (!config_.heartbeats_are_independent() || config_.parallel_writes || !leader.term_written) {
-    return log_.last_index();
+    return last_sendable();
   }
   const LogIndex written = leader.progress[position_of(step.self(), step.members())].match_index;
   return std::max(written, log_.base_index());
+}
+
+// Sends the entries that were proposed during the last write.
+void Raft::begin_next_write(Leader& leader, Step<Raft>& step) const {
+  if (std::exchange(leader.last_in_write, log_.last_index()) == log_.last_index()) return;
+  for (std::size_t i = 0; i < leader.progress.size(); ++i) {
+    const NodeId member = step.members()[i];
+    if (member != step.self() && replicates_to(member, leader))
+      send_more(member, leader.progress[i], step);
+  }
 }
 
 // The leader sends Written to itself. By the write-ahead rule the message arrives only after all
@@ -257,6 +278,8 @@ void Raft::receive(NodeId from, const raft::Written& written, Step<Raft>& step) 
   if (config_.parallel_writes && written.index <= commit_index_) {
     step.reach(Goal::committed_before_own_write);
   }
+  if (config_.waits_for_each_write() && match >= leader->last_in_write)
+    begin_next_write(*leader, step);
   advance_commit(*leader, step);
 }
 
@@ -363,9 +386,6 @@ void Raft::back_up(Leader::Progress& follower, const AppendReply& reply) const {
 
 // The last entry that a quorum holds, but at least commitIndex. Tries the members' matchIndex
 // values in ascending order until one lacks a quorum.
-//
-// Not in the paper: the leader of etcd sends entries while it writes them, but then waits for its
-// disk before it does anything else. So fast followers do not hide its slow disk.
 LogIndex Raft::held_by_quorum(const Leader& leader, const Step<Raft>& step) const {
   constexpr LogIndex none{~std::uint64_t{0}};
   LogIndex n = commit_index_;
@@ -376,7 +396,8 @@ LogIndex Raft::held_by_quorum(const Leader& leader, const Step<Raft>& step) cons
     }
     const auto holds = [&](std::size_t i) { return leader.progress[i].match_index >= next; };
     if (next == none || !is_quorum(Phase::two, step, holds)) return n;
-    if (config_.is_product && !holds(position_of(step.self(), step.members()))) return n;
+    if (config_.waits_for_each_write() && !holds(position_of(step.self(), step.members())))
+      return n;
     n = next;
   }
 }

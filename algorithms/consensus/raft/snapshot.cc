@@ -174,7 +174,7 @@ void Raft::receive(NodeId from, const InstallReply& reply, Step<Raft>& step) {
     follower = {reply.last_index.next(), reply.last_index};
     if (from == leader->transfer.target) send_timeout_now(*leader, step);
     // If the log has been compacted beyond that snapshot meanwhile, this sends the next one.
-    if (follower.next_index <= log_.last_index()) send_entries(from, follower, step);
+    if (follower.next_index <= last_sendable()) send_entries(from, follower, step);
   } else if (reply.result == InstallResult::missing && reply.last_index == follower.snapshot &&
              reply.attempt == follower.attempt) {
     step.reach(Goal::snapshot_send_began_anew);

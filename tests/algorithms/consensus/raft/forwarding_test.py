@@ -87,6 +87,13 @@ class Forwarding(simulator.Case):
         self.play(scenario, 0, workload={"target": "lb"})
         self.assertEqual(notes_in(self.summary(), "writes_may_repeat"), [])
 
+    def test_a_run_of_etcd_replays_although_its_files_have_lost_the_option_like(self):
+        """A leader of etcd differs most from the paper's when its own disk is slow."""
+        for fault in {"disk_stall": "leader"}, {"slow_disk": {"nodes": "leader", "flush": "90ms"}}:
+            self.play(cluster(like="etcd"), 0, faults=[{"at": "3s", "for": "2s", **fault}],
+                      workload={"arrivals": {"poisson": "20/s"}})
+            self.command("replay out", 0)
+
     def test_a_follower_catches_up_in_messages_of_limited_size(self):
         for limit, entries in (3500, 3), (10, 1):
             self.play(cluster(max_batch_bytes=limit), 0, options="--trace messages",
