@@ -325,6 +325,9 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
   baseline.steady_record_kinds.assign(recorder.steady_record_kinds.begin(),
                                       recorder.steady_record_kinds.end());
   baseline.message_kinds.assign(recorder.message_kinds.begin(), recorder.message_kinds.end());
+  const NodeGroup& first = scenario.groups.front();
+  baseline.forms_quorums =
+      !baseline.message_kinds.empty() && fewest(first.traits().quorums, first.count) < first.count;
   baseline.groups_with_files = groups_of(recorder.nodes_with_files, scenario);
   const std::vector<Store> stores = stores_of(scenario);
   if (stores.size() == 1 && stores[0].groups[0]->count <= max_store_nodes)

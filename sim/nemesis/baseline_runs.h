@@ -36,6 +36,9 @@ struct Baseline {
   // have sent to each other.
   std::vector<std::string> record_kinds;
   std::vector<std::string> message_kinds;
+  // Whether its nodes talk to each other, and its quorums can do without one of them. Workers that
+  // only talk to a store form no quorum, and a chain that needs all its nodes has no bare one.
+  bool forms_quorums = true;
   // It has also written these types, or these kinds of files, after its first answer. So a fault
   // can expect more of them.
   std::vector<std::string> steady_record_kinds;

@@ -33,6 +33,7 @@ struct NemesisContext {
   // These are the types of its records and of its messages, as far as they are known.
   std::vector<std::string> record_kinds;
   std::vector<std::string> message_kinds;
+  bool forms_quorums = true;     // See Baseline::forms_quorums.
   bool is_diskless = false;      // It has no disk, so crashes must leave a majority with state.
   bool may_count_ticks = false;  // It is a program, which may need many ticks to time out.
   bool has_threads = false;      // It is a program in which a fault can stall one thread.

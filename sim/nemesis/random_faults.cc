@@ -130,6 +130,7 @@ NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& fir
   context.rare_writes = rare_writes_of(first, baseline);
   context.record_kinds = baseline.record_kinds;
   context.message_kinds = message_kinds_of(first, baseline);
+  context.forms_quorums = baseline.forms_quorums;
   context.is_diskless =
       first.algorithm->forgets || std::ranges::any_of(scenario.groups, [&](const NodeGroup& each) {
         return each.algorithm->forgets && is_called(scenario, each);

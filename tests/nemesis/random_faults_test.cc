@@ -74,6 +74,27 @@ TEST_CASE("a rotating quorum also waits for messages that a run without faults l
   CHECK(awaited.contains("InstallSnapshot"));
 }
 
+TEST_CASE("only a group that forms quorums gets a rotating quorum" * needs({"endpoint"})) {
+  Profile profile = *find_profile("default");
+  profile.episodes = {EpisodeKind::rotating_quorum};
+  const auto has_episodes = [&](const std::string& group) {
+    const Scenario base =
+        scenario_from(R"({ "duration": "10s", "nodes": { "server": { "count": 3, )" + group +
+                      "} }" + with_clients + "}");
+    const BaselineRuns baseline_runs;
+    bool found = false;
+    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+      for (const Fault& fault : with_random_faults(base, profile, seed, baseline_runs).faults)
+        found |= fault.id.starts_with("episode");
+    }
+    return found;
+  };
+  CHECK(has_episodes(R"("algorithm": "raft")"));
+  CHECK_FALSE(has_episodes(R"("algorithm": "raft",
+    "config": { "quorums": { "sizes": { "phase1": 3, "phase2": 1 } } })"));
+  CHECK_FALSE(has_episodes(R"("algorithm": "endpoint")"));
+}
+
 TEST_CASE("random delays stay below the clients' timeout" * needs({"epaxos"})) {
   // Seeds 20 and 64 raised false alarms of liveness: no answer was possible within 100 ms.
   const Scenario impatient = scenario_from(R"({ "name": "impatient", "duration": "10s",

@@ -30,7 +30,9 @@ bool has_peers(const NemesisContext& context) {
   return (context.targets_all_groups ? context.servers : context.members) > 1;
 }
 bool has_rare_writes(const NemesisContext& context) { return !context.rare_writes.empty(); }
-bool has_minority(const NemesisContext& context) { return context.members > 2; }
+bool has_spare_member(const NemesisContext& context) {
+  return context.members > 2 && context.forms_quorums;
+}
 bool always(const NemesisContext&) { return true; }
 
 constexpr EpisodeRow episode_table[] = {
@@ -39,7 +41,8 @@ constexpr EpisodeRow episode_table[] = {
     {EpisodeKind::recovery, draw_recovery, 2, Family::crash, always},
     {EpisodeKind::leader_changes, draw_leader_changes, 3, Family::partition, has_peers},
     {EpisodeKind::rare_write, draw_rare_write, 1, Family::torn, has_rare_writes},
-    {EpisodeKind::rotating_quorum, draw_rotating_quorum, 2, Family::partition, has_minority, true}};
+    {EpisodeKind::rotating_quorum, draw_rotating_quorum, 2, Family::partition, has_spare_member,
+     true}};
 
 bool is_allowed(const EpisodeRow& row, const Profile& profile) {
   return std::ranges::count(profile.episodes, row.kind) > 0 && profile.has(row.needed_family);
