@@ -201,8 +201,7 @@ TEST_CASE(
   CHECK(node.fire(Timer::election).messages<RequestVote>() == 0);
 }
 
-TEST_CASE(
-    "raft 4: an impossible change is refused, and a change that is already in force is confirmed") {
+TEST_CASE("raft 4: an impossible change is refused") {
   RaftBench node = leader_of_five(voting(3));
   const auto refused = [&](Administration what, std::int64_t value) {
     static std::uint64_t sequence = 0;
@@ -214,8 +213,19 @@ TEST_CASE(
   CHECK(refused(Administration::set_voters, 0));  // the empty set
   CHECK(refused(Administration::set_voters, 32));
   CHECK(refused(static_cast<Administration>(77), 1));
-  CHECK_FALSE(refused(Administration::add_voter, 2));
   CHECK(node.state().last_index == LogIndex{1});
+}
+
+TEST_CASE("raft 4: a change that is already in force needs a quorum, and its retry does not") {
+  RaftBench node = leader_of_five(voting(3));
+  const Request needless = change(1, Administration::add_voter, 2);
+  CHECK(node.ask(needless).replies.empty());
+  for (const auto& result : {node.receive(n2, matched(1, 1, 2)), node.ask(needless)}) {
+    REQUIRE(result.replies.size() == 1);
+    CHECK(result.replies[0].response.outcome == Outcome::ok);
+  }
+  CHECK(node.state().last_index == LogIndex{2});
+  CHECK(node.ask(change(2, Administration::add_voter, 2)).replies.empty());
 }
 
 TEST_CASE("raft 4 and 7: the configuration is part of a snapshot") {
