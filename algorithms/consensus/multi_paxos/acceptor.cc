@@ -114,6 +114,10 @@ void MultiPaxos::receive(NodeId from, const Heartbeat& heartbeat, Step<MultiPaxo
   }
   learn_votes(heartbeat.ballot, heartbeat.executed, step);
   if (executed_ < heartbeat.executed) ask_to_catch_up(from, step);
+  // A leader that lags behind a change of the voters tries to decide old slots again, with the old
+  // voters. Those may be gone for good, so it is told what was decided.
+  if (!configurations_.empty() && heartbeat.executed.next() < configurations_.front().from)
+    receive(from, CatchUp{heartbeat.executed}, step);
 }
 
 void MultiPaxos::receive(NodeId from, const Probe& asked, Step<MultiPaxos>& step) {

@@ -61,6 +61,21 @@ TEST_CASE("multi-paxos: only the promises of voters count") {
   CHECK(node.state().role == multi_paxos::Role::leader);
 }
 
+TEST_CASE("multi-paxos: a leader that still works with replaced voters is told the decisions") {
+  FiveBench node;
+  const Ballot old = ballot(1, n2), present = ballot(2, n3);
+  for (std::int64_t number = 1; number <= 6; ++number) {
+    const Slot slot{static_cast<std::uint64_t>(number)};
+    const SlotValue decided =
+        number == 1 ? SlotValue{change(1, Administration::set_voters, 0b11001)} : value(number);
+    node.receive(n2, multi_paxos::Accept{{slot, old, decided}, Slot{}});
+    node.receive(n2, Decision{old, slot});
+  }
+  // The new voters decide from slot 5 on.
+  CHECK(node.receive(n3, multi_paxos::Heartbeat{present, Slot{3}, {}}).messages<Decisions>() == 1);
+  CHECK(node.receive(n3, multi_paxos::Heartbeat{present, Slot{4}, {}}).messages<Decisions>() == 0);
+}
+
 TEST_CASE("multi-paxos: only the votes of voters count") {
   for (const Bug bug : {Bug{}, Bug{"everybody_counts"}}) {
     FiveBench node(three_of_five(bug));
