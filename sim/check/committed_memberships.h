@@ -1,6 +1,6 @@
 // Tracks the memberships that a group has committed, one after the other. A membership in a log is
 // committed once a node that uses it has committed its index, and a change in a slot once a node
-// states it. A joint membership is only half a change, and is left out.
+// states it.
 #pragma once
 
 #include <algorithm>
@@ -70,11 +70,12 @@ class CommittedMemberships final : public FactListener {
   }
 
   void add(const Reconfigured& membership, Time at) {
-    if (membership.outgoing != 0) return;
     if (!entries_.empty() && membership.index <= entries_.back().index) {
       const Entry& last = entries_.back();
-      if (last.index) return;  // A node that lags or restarts states older memberships again.
-      lacks_indexes_ |= membership.voters != last.voters || membership.learners != last.learners;
+      // A node that lags or restarts states an older membership again, or the same.
+      if (last.index || (membership.voters == last.voters && membership.learners == last.learners))
+        return;
+      lacks_indexes_ = true;
     }
     entries_.push_back({{membership}, at});
   }

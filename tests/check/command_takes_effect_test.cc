@@ -124,9 +124,12 @@ TEST_CASE_FIXTURE(AddingN3, "a membership from before a committed removal excuse
 }
 
 TEST_CASE_FIXTURE(AddingN3, "a command comes after a change that the node had stated before") {
-  use(n1, 5, without_n3);
+  use(n1, 0, with_n3);
+  SUBCASE("in one step") { use(n1, 5, without_n3); }
+  SUBCASE("jointly") { state(n1, Reconfigured{LogIndex{5}, without_n3, with_n3}); }
   issue();
   confirm(n1);
+  use(n2, 0, with_n3);  // It has restarted.
   commit(n1, 5);
   CHECK(is_in_debt());
 }

@@ -81,7 +81,8 @@ std::optional<Time> OperatorCommands::time_of_change(const Fault& fault, std::si
   const Administer& order = fault.action.get<Administer>();
   const std::uint64_t all = Memberships::set_of(run_.observer.voters()[group].members());
   const auto fulfils = [&](const Memberships::Stated& each) {
-    return each.fulfils(order.command, order.value(), all);
+    // A joint membership is only half a change.
+    return each.outgoing == 0 && each.fulfils(order.command, order.value(), all);
   };
   const std::vector<CommittedMemberships::Entry>& known = memberships_[group].all();
   // The log of a real server shows only the voters.
