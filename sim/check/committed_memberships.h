@@ -58,7 +58,8 @@ class CommittedMemberships final : public FactListener {
  private:
   struct NodeState {
     LogIndex commit_index;
-    std::vector<Reconfigured> pending;  // by index
+    // The node has stated these, but not yet committed them. Their indexes ascend.
+    std::vector<Reconfigured> pending;
   };
 
   void add_committed(const StatedFact& heard) {
