@@ -4,7 +4,6 @@
 
 #include "sim/check/committed_memberships.h"
 #include "sim/protocol/checking/duty.h"
-#include "sim/protocol/checking/per_node.h"
 
 namespace ballast {
 namespace {
@@ -26,21 +25,15 @@ class CommandTakesEffect final : public Duty {
   void subscribe(Subscriptions& to) override {
     committed_ = to.tracker<CommittedMemberships, Reconfigured, VotersChanged>();
     memberships_ = to.tracker<Memberships>();
-    to.subscribe<CommandAnswered, Reconfigured, VotersChanged, SnapshotInstalled, Elected>(this);
+    to.subscribe<CommandAnswered, Reconfigured, VotersChanged, Elected>(this);
   }
   void on(const Elected&, const StatedFact&) { has_voters_ = true; }
-  void on(const SnapshotInstalled&, const StatedFact& heard) { note_reset(heard.node, heard.at); }
-  void crashed(NodeId node, Time at) override { note_reset(node, at); }
   void on(const Reconfigured&, const StatedFact& heard) { note_membership(heard); }
   void on(const VotersChanged&, const StatedFact& heard) { note_membership(heard); }
   void on(const CommandAnswered& command, const StatedFact& heard) {
     if (command.outcome != Outcome::ok || !changes_members(command.command)) return;
     any_accepted_ = true;
-    Confirmation confirmation{command, heard.node, {}, memberships_->of(heard.node)};
-    for (const Entry& each : of_node_[heard.node]) {
-      if (each.at < command.issued) confirmation.known_at_issue = each;
-    }
-    open_.push_back(confirmation);
+    open_.push_back({command, heard.node, memberships_->of(heard.node)});
   }
 
   bool begin(const Healing&) override { return has_voters_ && any_accepted_; }
@@ -60,34 +53,27 @@ class CommandTakesEffect final : public Duty {
   using Entry = CommittedMemberships::Entry;
   struct Confirmation {
     CommandAnswered command;
-    NodeId node;  // It has answered, and has known the following memberships.
-    Memberships::Stated known_at_issue;
+    NodeId node;  // It has answered.
     Memberships::Stated known_at_answer;
   };
 
   bool is_committed(const Confirmation& confirmed) const {
     const CommandAnswered& command = confirmed.command;
-    const std::span<const Entry> later = since(command.issued, committed_->all());
-    if (any_fulfils(later, command)) return true;
-    const LogIndex known = confirmed.known_at_issue.index;
-    const bool knew_of_change = known && std::ranges::count(later, known, &Entry::index) > 0;
-    return !knew_of_change && fulfils(committed_->before(command.issued), command);
+    return any_later_fulfils(committed_->all(), command) ||
+           (fulfils(committed_->before(command.issued), command) &&
+            !committed_->was_ahead(confirmed.node, command.issued));
   }
 
   // If the commits are unknown, any membership may be the true one, and each node is believed.
   bool is_stated(const Confirmation& confirmed) const {
     const CommandAnswered& command = confirmed.command;
-    return any_fulfils(since(command.issued, stated_), command) ||
-           fulfils(confirmed.known_at_issue, command) ||
+    return any_later_fulfils(stated_, command) ||
+           fulfils(committed_->used_before(command.issued, confirmed.node), command) ||
            fulfils(confirmed.known_at_answer, command);
   }
 
-  static std::span<const Entry> since(Time start, std::span<const Entry> all) {
-    return {std::ranges::lower_bound(all, start, {}, &Entry::at), all.end()};
-  }
-
-  bool any_fulfils(std::span<const Entry> memberships, const CommandAnswered& command) const {
-    return std::ranges::any_of(memberships,
+  bool any_later_fulfils(std::span<const Entry> memberships, const CommandAnswered& command) const {
+    return std::ranges::any_of(CommittedMemberships::since(command.issued, memberships),
                                [&](const Entry& each) { return fulfils(each, command); });
   }
 
@@ -95,11 +81,8 @@ class CommandTakesEffect final : public Duty {
     return membership.fulfils(command.command, command.value, all_);
   }
 
-  void note_reset(NodeId node, Time at) { of_node_[node].push_back({{}, at}); }
-
   void note_membership(const StatedFact& heard) {
     stated_.push_back({memberships_->of(heard.node), heard.at});
-    of_node_[heard.node].push_back(stated_.back());
   }
 
   std::uint64_t all_;
@@ -108,8 +91,6 @@ class CommandTakesEffect final : public Duty {
   bool has_voters_ = false;  // other groups give the commands another meaning
   bool any_accepted_ = false;
   std::vector<Entry> stated_;  // in the order of time
-  // Also has the whole group wherever Memberships falls back to it without a statement.
-  PerNode<std::vector<Entry>> of_node_;
   std::vector<Confirmation> open_;
 };
 

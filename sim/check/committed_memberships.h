@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -25,12 +26,15 @@ class CommittedMemberships final : public FactListener {
     std::vector<Reconfigured>& pending = nodes_[heard.node].pending;
     std::erase_if(pending, [&](const Reconfigured& each) { return each.index >= fact.index; });
     pending.push_back(fact);
+    used_[heard.node].push_back({{fact}, heard.at});
     add_committed(heard);
     if (!states_commits_ && fact.index) add(fact, heard.at);
   }
   void on(const VotersChanged& fact, const StatedFact& heard) {
     states_commits_ = true;
-    add({LogIndex{fact.from.value}, fact.voters}, heard.at);
+    const Reconfigured membership{LogIndex{fact.from.value}, fact.voters};
+    used_[heard.node].push_back({{membership}, heard.at});
+    add(membership, heard.at);
   }
   void on(const Committed& fact, const StatedFact& heard) {
     // Until now, each change was taken for committed when it was stated.
@@ -40,8 +44,14 @@ class CommittedMemberships final : public FactListener {
     add_committed(heard);
   }
   // The snapshot may cover other entries at the indexes of the node's own changes.
-  void on(const SnapshotInstalled&, const StatedFact& heard) { nodes_[heard.node].pending.clear(); }
-  void crashed(NodeId node, Time) override { nodes_[node] = {}; }
+  void on(const SnapshotInstalled&, const StatedFact& heard) {
+    nodes_[heard.node].pending.clear();
+    used_[heard.node].push_back({{}, heard.at});
+  }
+  void crashed(NodeId node, Time at) override {
+    nodes_[node] = {};
+    used_[node].push_back({{}, at});
+  }
 
   // This is false if the group states no commits, or its changes have no index. all() may then have
   // a membership that was rolled back, or that only a lagging node has.
@@ -49,10 +59,23 @@ class CommittedMemberships final : public FactListener {
   // They are in the order of time.
   const std::vector<Entry>& all() const { return entries_; }
   // Returns the last that was committed before `time`, or else the whole group.
-  Memberships::Stated before(Time time) const {
-    const auto later = std::ranges::lower_bound(entries_, time, {}, &Entry::at);
-    if (later == entries_.begin()) return {};
-    return later[-1];
+  Memberships::Stated before(Time time) const { return last_before(time, entries_); }
+  // Returns the last that the node had stated before `time`, committed or not. That is the whole
+  // group at first, and again after a crash or a snapshot.
+  Memberships::Stated used_before(Time time, NodeId node) const {
+    const std::vector<Entry>* used = used_.find(node);
+    return used == nullptr ? Memberships::Stated{} : last_before(time, *used);
+  }
+  // Whether the node used a membership just before `time` that was committed only later. A command
+  // that it gets at `time` follows this change, although before() does not show the change yet.
+  bool was_ahead(NodeId node, Time time) const {
+    const LogIndex used = used_before(time, node).index;
+    return used && std::ranges::count(since(time, entries_), used, &Entry::index) > 0;
+  }
+
+  // REQUIRES that `entries` are in the order of time.
+  static std::span<const Entry> since(Time start, std::span<const Entry> entries) {
+    return {std::ranges::lower_bound(entries, start, {}, &Entry::at), entries.end()};
   }
 
  private:
@@ -61,6 +84,12 @@ class CommittedMemberships final : public FactListener {
     // The node has stated these, but not yet committed them. Their indexes ascend.
     std::vector<Reconfigured> pending;
   };
+
+  static Memberships::Stated last_before(Time time, std::span<const Entry> entries) {
+    const std::size_t count = entries.size() - since(time, entries).size();
+    if (count == 0) return {};
+    return entries[count - 1];
+  }
 
   void add_committed(const StatedFact& heard) {
     NodeState& node = nodes_[heard.node];
@@ -84,6 +113,7 @@ class CommittedMemberships final : public FactListener {
   bool states_commits_ = false;
   bool lacks_indexes_ = false;
   PerNode<NodeState> nodes_;
+  PerNode<std::vector<Entry>> used_;  // in the order of time
   std::vector<Entry> entries_;
 };
 

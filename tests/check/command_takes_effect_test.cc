@@ -172,6 +172,20 @@ TEST_CASE("a change before the first commit may be rolled back") {
   CHECK(claims.is_in_debt() != is_undone);
 }
 
+TEST_CASE("without commits, a node is believed that forgets a removal before it answers") {
+  Claims claims("command_takes_effect", group);
+  claims.state(n1, Elected{Term{1}});
+  claims.state(n1, Reconfigured{LogIndex{2}, without_n3});
+  claims.wait(Duration{1'000'000});
+  const Time issued = claims.now();
+  bool is_forgotten = true;
+  SUBCASE("in a crash") { claims.crash(n1); }
+  SUBCASE("by a snapshot") { claims.state(n1, SnapshotInstalled{LogIndex{3}, Term{2}}); }
+  SUBCASE("or not at all") { is_forgotten = false; }
+  claims.state(n1, CommandAnswered{Administration::add_voter, 3, issued, n1});
+  CHECK(claims.is_in_debt() != is_forgotten);
+}
+
 TEST_CASE("a snapshot does not commit the membership that it replaces") {
   CommittedMemberships committed;
   StatedFact by_n1;

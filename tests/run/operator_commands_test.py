@@ -77,6 +77,14 @@ class Outcomes(Commands):
         faults = lead, crash(5, 3), command(6, "remove", 3, to=3), command(9, "remove", 3)
         self.assertEqual(self.outcomes(group(3), 2, *faults)[1:], ["unknown", "took_effect"])
 
+    def test_a_dropped_command_gets_no_credit_if_its_node_had_a_newer_membership(self):
+        scenario = group(5, bug="dropped_change_confirmed") | {"disk": {"flush": "20ms"}}
+        faults = command(6, "remove", 4), command(6.03, "add_voter", 4)
+        self.assertEqual(self.outcomes(scenario, 2, *faults), ["took_effect", "no_effect"])
+        self.assertEqual(self.outcomes(scenario | {"check": ["liveness"]}, 1, *faults),
+                         ["took_effect", "no_effect"])
+        self.require_violation("command_takes_effect")
+
     def test_a_transfer_that_the_target_loses_has_no_effect(self):
         faults = (command(4, "transfer_leadership", 1), {"at": "6s", "drop_outbound": 2},
                   command(6, "transfer_leadership", 2))

@@ -76,23 +76,26 @@ auto OperatorCommands::decisive_answer(const Fault& fault) const -> const Stated
 }
 
 // A command that asks for the present members has no later membership, and counts from its answer.
+// As in the check command_takes_effect, that needs a confirming node without a newer membership.
 std::optional<Time> OperatorCommands::time_of_change(const Fault& fault, std::size_t group,
-                                                     std::optional<Time> accepted_at) const {
+                                                     const StatedAnswer* acceptance) const {
   const Administer& order = fault.action.get<Administer>();
   const std::uint64_t all = Memberships::set_of(run_.observer.voters()[group].members());
   const auto fulfils = [&](const Memberships::Stated& each) {
     // A joint membership is only half a change.
     return each.outgoing == 0 && each.fulfils(order.command, order.value(), all);
   };
-  const std::vector<CommittedMemberships::Entry>& known = memberships_[group].all();
+  const std::optional<Time> accepted_at = time_of(acceptance);
+  const CommittedMemberships& committed = memberships_[group];
   // The log of a real server shows only the voters.
   const bool is_black_box = run_.scenario.groups[group].traits().black_box.has_value();
-  if (known.empty() || (is_black_box && order.command == Administration::add_learner))
+  if (committed.all().empty() || (is_black_box && order.command == Administration::add_learner))
     return accepted_at;
-  if (fulfils(memberships_[group].before(fault.at))) return accepted_at;
-  const auto first = std::ranges::find_if(
-      known, [&](const auto& each) { return each.at >= fault.at && fulfils(each); });
-  if (first == known.end()) return std::nullopt;
+  const bool was_ahead = acceptance != nullptr && committed.was_ahead(acceptance->by, fault.at);
+  if (fulfils(committed.before(fault.at)) && !was_ahead) return accepted_at;
+  const auto later = CommittedMemberships::since(fault.at, committed.all());
+  const auto first = std::ranges::find_if(later, fulfils);
+  if (first == later.end()) return std::nullopt;
   // Without an answer, a later command may be the cause. A real server may also change its members
   // by itself, as Consul does with a dead one.
   if (!accepted_at && (is_black_box || was_repeated_by(fault, first->at))) return std::nullopt;
@@ -134,10 +137,11 @@ std::optional<Time> OperatorCommands::time_of_effect(const Fault& fault,
   const Administer& order = fault.action.get<Administer>();
   const std::size_t group =
       run_.observer.group_of(answer != nullptr ? answer->by : nodes_of(order.nodes).front());
-  std::optional<Time> accepted_at;
-  if (answer != nullptr && answer->outcome == Outcome::ok) accepted_at = answer->at;
+  const StatedAnswer* acceptance =
+      answer != nullptr && answer->outcome == Outcome::ok ? answer : nullptr;
+  const std::optional<Time> accepted_at = time_of(acceptance);
   if (group == run_.scenario.groups.size()) return accepted_at;
-  if (changes_members(order.command)) return time_of_change(fault, group, accepted_at);
+  if (changes_members(order.command)) return time_of_change(fault, group, acceptance);
   if (order.command == Administration::transfer_leadership && accepted_at &&
       run_.observer.leaders().states_leader(group))
     return time_of_transfer(fault, group, *accepted_at);

@@ -34,11 +34,14 @@ class OperatorCommands final : public EventListener {
     NodeId by;  // This is `sent_to` if a client has passed the answer on.
   };
 
+  static std::optional<Time> time_of(const StatedAnswer* answer) {
+    return answer != nullptr ? std::optional(answer->at) : std::nullopt;
+  }
   const StatedAnswer* decisive_answer(const Fault& fault) const;
   CommandResult result_of(const Fault& fault) const;
   std::optional<Time> time_of_effect(const Fault& fault, const StatedAnswer* answer) const;
   std::optional<Time> time_of_change(const Fault& fault, std::size_t group,
-                                     std::optional<Time> accepted_at) const;
+                                     const StatedAnswer* acceptance) const;
   std::optional<Time> time_of_transfer(const Fault& fault, std::size_t group,
                                        Time accepted_at) const;
   bool was_repeated_by(const Fault& fault, Time end) const;
