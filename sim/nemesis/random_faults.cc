@@ -540,8 +540,7 @@ RunMix estimate_run_mix(const Scenario& scenario, const Profile& profile,
                                   ? DenseRunOdds::kept_share_without_elections.of(offered)
                                   : offered;
   const bool may_have_episodes =
-      !profile.episode_share.is_zero() && has_room_for_episodes(scenario, baseline) &&
-      has_episodes(profile, nemesis_context_of(scenario, scenario.groups.front(), baseline));
+      !profile.episode_share.is_zero() && why_no_episodes(scenario, profile, baseline).empty();
   const std::uint64_t episodes =
       may_have_episodes ? profile.episode_share.of(whole) + offered - dense : 0;
   const auto style_with = [&](RunStyle style, std::uint64_t share) -> RunMix::Style {
@@ -600,6 +599,17 @@ std::string_view why_no_commands(const Scenario& scenario) {
   constexpr std::uint32_t voter_mask_bits = 64;
   if (scenario.groups.front().count >= voter_mask_bits) return "it has more than 63 nodes";
   return {};
+}
+
+std::string_view why_no_episodes(const Scenario& scenario, const Profile& profile,
+                                 const Baseline& baseline) {
+  if (profile.episode_share.is_zero()) return {};
+  if (!has_episodes(profile, nemesis_context_of(scenario, scenario.groups.front(), baseline)))
+    return "none of their kinds suits these nodes, so other faults took their place";
+  if (has_room_for_episodes(scenario, baseline)) return {};
+  return scenario.length() < scenario.duration
+             ? "\"until\" ends the runs too soon for an episode with these timeouts"
+             : "the duration is too short for an episode with these timeouts; lengthen it";
 }
 
 bool pins_allow_fresh_keys(const Scenario& scenario) {

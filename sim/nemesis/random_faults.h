@@ -46,6 +46,10 @@ bool adds_liveness(const Profile& profile, const Scenario& scenario);
 // empty string.
 std::string_view why_no_commands(const Scenario& scenario);
 
+// Returns why no run gets the episodes that the profile asks for, or an empty string.
+std::string_view why_no_episodes(const Scenario& scenario, const Profile& profile,
+                                 const Baseline& baseline);
+
 // Whether a workload that writes each key once, and reads all keys at the end, would leave the
 // pinned values as they are, and in effect.
 bool pins_allow_fresh_keys(const Scenario& scenario);

@@ -13,6 +13,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/cancellation.h"
+#include "sim/nemesis/random_faults.h"
 #include "sim/trials/wall_clock.h"
 
 namespace ballast {
@@ -175,16 +176,22 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
       row.repeated = true;
       row.diverged = run_once().csv != row.csv;
     }
-    if (random_faults) {
-      const std::string& why = loaded_.baseline_runs[cell]
-                                   .of(loaded_.scenarios[cell], *loaded_.profiles[cell])
-                                   .why_no_fresh_keys;
-      if (!why.empty())
-        row.undecided_checks.push_back(
-            {"keys that are written once", 0, Note("no_fresh_keys", why)});
-    }
+    if (random_faults) add_left_out_runs(cell, row);
     set_replay_command(nullptr);
     return row;
+  }
+
+  // Only the baseline shows which of the profile's runs a scenario cannot have. The plan is made
+  // before any run, so these notes travel with the rows.
+  void add_left_out_runs(std::uint64_t cell, SweepRow& row) const {
+    const Scenario& scenario = loaded_.scenarios[cell];
+    const Profile& profile = *loaded_.profiles[cell];
+    const Baseline& baseline = loaded_.baseline_runs[cell].of(scenario, profile);
+    const auto add = [&](const char* what, NoteCode code, std::string_view why) {
+      if (!why.empty()) row.undecided_checks.push_back({what, 0, Note(code, std::string(why))});
+    };
+    add("keys that are written once", "no_fresh_keys", baseline.why_no_fresh_keys);
+    add("the profile's episodes", "no_episodes", why_no_episodes(scenario, profile, baseline));
   }
 
   // Buffers the row, then stores all rows that are next in order.

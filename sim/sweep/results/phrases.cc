@@ -100,10 +100,12 @@ bool leads_with_missed_bound(const SweepResult& result) {
 }
 
 // A check that decided nothing in every run of a cell has not tested that cell. Each such check is
-// mentioned once, with the reason from the first of these cells.
+// mentioned once, with the label and the reason of the first of these cells.
 void mention_undecided_checks(const SweepResult& result, std::vector<Note>& notes) {
   std::set<std::string> mentioned;
-  for (const CellTotals& cell : result.totals().cells) {
+  const SweepPlan& plan = result.plan();
+  for (std::size_t i = 0; i < plan.cells.size(); ++i) {
+    const CellTotals& cell = result.totals().cells[i];
     for (const UndecidedTotal& each : cell.undecided_checks) {
       if (each.runs < cell.runs() || mentioned.contains(each.check)) continue;
       mentioned.insert(each.check);
@@ -112,7 +114,8 @@ void mention_undecided_checks(const SweepResult& result, std::vector<Note>& note
                                                 each.first.seed, each.first.sentence))
               .with("check", each.check)
               .with("seed", each.first.seed)
-              .with("reason", each.first.code));
+              .with("reason", each.first.code)
+              .labelled(plan.cells.size() > 1 ? cell_label(plan, plan.cells[i]) : ""));
     }
   }
 }
