@@ -157,8 +157,9 @@ std::vector<std::string_view> telling_lines(std::string_view log, const char* la
 
 // A server logs why it gives up, and then often that it shuts down. So this puts the worst entry
 // before the last line. Among equally bad ones, the first of the last step has probably caused the
-// others. Before that step, the server may have got over an error, so the latest one counts, and a
-// mere complaint does not.
+// others, but one that comes with an exception goes first: ZooKeeper logs harmless errors at every
+// start. Before that step, the server may have got over an error, so the latest one counts, and a
+// mere complaint does not. The last line is quoted anyway, so it need not displace an exception.
 std::string worst_and_last_line(std::string_view log, std::size_t size_of_last_step) {
   static const Regex exception_of_java(R"([\w.]+(Exception|Error)(: .*)?)");
   const char* const last_step = log.data() + (log.size() - size_of_last_step);
@@ -166,20 +167,24 @@ std::string worst_and_last_line(std::string_view log, std::size_t size_of_last_s
   if (lines.empty()) return {};
   std::size_t last = lines.size() - 1;
   while (last > 0 && is_indented(lines[last])) --last;
+  const auto has_exception = [&](std::size_t i) {
+    return i + 1 < lines.size() && exception_of_java.matches(lines[i + 1]);
+  };
   Entry worst;
   std::size_t quoted = 0;
   for (std::size_t i = 0; i < lines.size(); ++i) {
     const Entry entry = entry_of(lines[i]);
     const Severity least = lines[i].data() >= last_step ? Severity::complaint : Severity::error;
     if (entry.severity < std::max(least, worst.severity)) continue;
-    if (entry.severity == worst.severity && worst.text.data() >= last_step) continue;
+    const bool says_more = has_exception(i) && !has_exception(quoted);
+    const bool stays = worst.text.data() >= last_step || (i == last && has_exception(quoted));
+    if (entry.severity == worst.severity && stays && !says_more) continue;
     worst = entry;
     quoted = i;
   }
   if (worst.severity == Severity::harmless) return excerpt(lines[last]);
   std::string words(worst.text);
-  if (quoted + 1 < lines.size() && exception_of_java.matches(lines[quoted + 1]))
-    words.append(": ").append(lines[++quoted]);
+  if (has_exception(quoted)) words.append(": ").append(lines[++quoted]);
   return excerpt(words) + (last > quoted ? " ... " + excerpt(lines[last]) : "");
 }
 

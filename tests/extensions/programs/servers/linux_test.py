@@ -314,6 +314,10 @@ print('  12:00 [FATAL] no id'); print('INFO goodbye'); os._exit(1)""", code=1)
                 ("bad wal", ["ts=1 level=error msg='bad wal'", "ts=1 level=info msg='no error'"]),
                 ("bad block", ["[1] 12:00 [ERR] harmless", "[1] 12:00 [FTL] bad block", "bye"]),
                 ("bad wal", ["2024-01-01 00:00:01.0 C | etcdmain: bad wal", "bye"]),
+                ("bad sum", ["ERROR harmless", "ERROR giving up", "java.io.IOException: bad sum",
+                             "ERROR harmless too", "java.lang.Error: harmless", "ERROR exit 1"]),
+                ("bad sum", ["ERROR harmless", "ERROR giving up", "java.io.IOException: bad sum",
+                             "ERROR exit 1", pause]),
                 ("open the log", ["cannot open the log", "bye"]),
                 ("bad page", ["ERROR harmless", pause, "ERROR bad page", pause, "INFO bye"])]:
             with self.subTest(cause):
