@@ -35,9 +35,24 @@ class DivertedClient : public ProcessWrapper {
   }
 
  protected:
-  // By default, the requests go to a program on the same node.
+  // By default, the requests go to a program on the same node. It chooses its own servers, so
+  // nobody else knows which of them has failed a request.
   virtual void divert(StepContext& context) {
     for (Outgoing& each : context.effects->sends) each.to = context.self;
+    correct_failures(context, [&](const RequestId&, RequestFailure& failure) {
+      failure = {failure.cause, context.self};
+    });
+  }
+
+  // The Client blames the server that it has chosen, but a diverted request may go elsewhere. So
+  // this calls `correct` for each request that has failed in the step.
+  static void correct_failures(StepContext& context, const auto& correct) {
+    for (Fact& fact : context.effects->facts) {
+      if (!fact.is<Returned>() || !fact.get<Returned>().failure) continue;
+      Returned returned = fact.get<Returned>();
+      correct(returned.request, returned.failure);
+      fact.assign(returned);
+    }
   }
 
  private:
@@ -140,6 +155,11 @@ class WireClient final : public DivertedClient {
 
   // Closes the connections of requests that have timed out, and begins the new requests.
   void divert(StepContext& context) override {
+    correct_failures(context, [&](const RequestId& request, RequestFailure& failure) {
+      for (const auto& [id, each] : connections_) {
+        if (each.is_busy && each.end.header.request.id == request) failure.peer = each.end.peer;
+      }
+    });
     for (const Fact& fact : context.effects->facts) {
       const auto* over = fact.get_if<Returned>();
       if (over == nullptr) continue;

@@ -223,6 +223,12 @@ class Products(ServerCase):
             self.assertRegex((self.folder / "out/history.jsonl").read_text(),
                              r'"type":"ok","f":"cas"')
 
+    def test_a_timeout_names_the_master_that_a_sentinel_has_named(self):
+        self.play(self.starter("redis-sentinel", duration="6s"), (0, 2),
+                  faults=[{"at": "3s", "cut": {"from": 1, "to": "client"}}])
+        self.assertEqual({each["peer"] for each in self.errors_in_history() if "peer" in each},
+                         {"n1"})
+
     def test_a_command_for_each_connection_must_succeed(self):
         for command, code, *parts in ("AUTH secret", 0), ("AUTH x", 2, "WRONGPASS"):
             group = {"server": "redis-server --requirepass secret",

@@ -54,6 +54,10 @@ class ServerCase(simulator.Case):
         lines = path.read_text().splitlines() if path.exists() else []
         return "\n".join(line.split("  ", 1)[1] for line in lines)
 
+    def errors_in_history(self):
+        lines = (self.folder / "out/history.jsonl").read_text().splitlines()
+        return [each["error"] for each in map(json.loads, lines) if "error" in each]
+
     def logs(self, *groups, code=2, **more):
         """The log of n1. Without a workload, a run that goes well is inconclusive."""
         nodes = {f"g{i}": server(each) if isinstance(each, str) else each

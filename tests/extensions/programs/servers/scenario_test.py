@@ -242,6 +242,14 @@ class Clients(ServerCase):
         sentence = self.require_violation("linearizable", code="stale_read")["sentence"]
         self.assertEqual(sentence.count("c1"), 2)
 
+    def test_a_program_that_chooses_its_server_blames_no_other(self):
+        (self.folder / "client.py").write_text(OWN_CLIENT)
+        scenario = store(client={"program": PYTHON + " client.py n2"}, count=2)
+        self.play(scenario, (0, 2), workload={"clients": 1, "timeout": "200ms"},
+                  faults=[{"at": "1s", "pause": 2}], check=[])
+        errors = self.errors_in_history()
+        self.assertEqual({(each["place"], each.get("peer")) for each in errors}, {("c1", None)})
+
     def test_the_start_script_of_a_client_runs_on_its_node(self):
         (self.folder / "client.py").write_text(OWN_CLIENT)
         (self.folder / "peer.txt").write_text("n1")
