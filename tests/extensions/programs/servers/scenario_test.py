@@ -250,6 +250,16 @@ class Clients(ServerCase):
         errors = self.errors_in_history()
         self.assertEqual({(each["place"], each.get("peer")) for each in errors}, {("c1", None)})
 
+    def test_a_drawn_run_replays_although_its_server_never_says_that_it_is_ready(self):
+        scenario = store(before="print('{each s, \" \": {name}}', flush=True)", count=2,
+                         ready={"log": "n1 n2", "within": "2s"})
+        self.play_error(scenario, "program_failed", options="--set count=1")
+        self.play(scenario, 1, options="--set count=1", has_random_faults=True,
+                  workload=SCRIPT, faults=RESTART)
+        self.assertTrue(self.command_json("replay out --allow-programs", 0)["reproduced"])
+        self.command("shrink out --allow-programs", 0)
+        self.command("replay out/shrunk.repro.json --allow-programs", 0)
+
     def test_the_start_script_of_a_client_runs_on_its_node(self):
         (self.folder / "client.py").write_text(OWN_CLIENT)
         (self.folder / "peer.txt").write_text("n1")
