@@ -157,9 +157,9 @@ std::vector<std::string_view> telling_lines(std::string_view log, const char* la
 
 // A server logs why it gives up, and then often that it shuts down. So this puts the worst entry
 // before the last line. Among equally bad ones, the first of the last step has probably caused the
-// others, but one that comes with an exception goes first: ZooKeeper logs harmless errors at every
-// start. Before that step, the server may have got over an error, so the latest one counts, and a
-// mere complaint does not. The last line is quoted anyway, so it need not displace an exception.
+// others. Before that step, the server may have got over an error, so the latest one counts, and a
+// mere complaint does not. But a JVM may log an exception, announce its exit as another error, and
+// then wait in silence. Such a last line is quoted anyway, and does not displace the exception.
 std::string worst_and_last_line(std::string_view log, std::size_t size_of_last_step) {
   static const Regex exception_of_java(R"([\w.]+(Exception|Error)(: .*)?)");
   const char* const last_step = log.data() + (log.size() - size_of_last_step);
@@ -176,9 +176,9 @@ std::string worst_and_last_line(std::string_view log, std::size_t size_of_last_s
     const Entry entry = entry_of(lines[i]);
     const Severity least = lines[i].data() >= last_step ? Severity::complaint : Severity::error;
     if (entry.severity < std::max(least, worst.severity)) continue;
-    const bool says_more = has_exception(i) && !has_exception(quoted);
-    const bool stays = worst.text.data() >= last_step || (i == last && has_exception(quoted));
-    if (entry.severity == worst.severity && stays && !says_more) continue;
+    const bool announces_exit = i == last && lines[i].data() < last_step && has_exception(quoted);
+    if (entry.severity == worst.severity && (worst.text.data() >= last_step || announces_exit))
+      continue;
     worst = entry;
     quoted = i;
   }

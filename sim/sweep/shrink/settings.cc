@@ -63,9 +63,7 @@ void drop_until(Search& search) {
 }
 
 void drop_random_faults_flag(Search& search) {
-  // Without the flag, a replay would refuse real servers that never log that they are ready.
-  if (!search.scenario().has_random_faults || !search.scenario().all_have(Ability::instant_start))
-    return;
+  if (!search.scenario().has_random_faults) return;
   search.try_change(
       [](Scenario& candidate) { candidate.has_random_faults = candidate.has_fixed_keys = false; });
 }

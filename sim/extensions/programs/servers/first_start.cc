@@ -103,9 +103,6 @@ class FirstStart final : public Observer {
       if (spec == nullptr || spec->is_spare(site.index_of(node))) continue;
       while (is_awaited() && is_starting(node)) {
         if (step(spec->ready.within)) continue;
-        // A sweep has chosen the count and the options of such a scenario, and has run it without a
-        // trial. A single server may never log what the members of a cluster do, for example.
-        if (scenario_.has_random_faults) break;
         report(node,
                formatted("it is not ready after {}; {}", spec->ready.within,
                          awaited(*spec) + (scenario_.has_template() ? advice_for_template : "")));
