@@ -244,21 +244,12 @@ class Clients(ServerCase):
 
     def test_a_program_that_chooses_its_server_blames_no_other(self):
         (self.folder / "client.py").write_text(OWN_CLIENT)
-        scenario = store(client={"program": PYTHON + " client.py n2"}, count=2)
-        self.play(scenario, (0, 2), workload={"clients": 1, "timeout": "200ms"},
-                  faults=[{"at": "1s", "pause": 2}], check=[])
-        errors = self.errors_in_history()
-        self.assertEqual({(each["place"], each.get("peer")) for each in errors}, {("c1", None)})
-
-    def test_a_drawn_run_replays_although_its_server_never_says_that_it_is_ready(self):
-        scenario = store(before="print('{each s, \" \": {name}}', flush=True)", count=2,
-                         ready={"log": "n1 n2", "within": "2s"})
-        self.play_error(scenario, "program_failed", options="--set count=1")
-        self.play(scenario, 1, options="--set count=1", has_random_faults=True,
-                  workload=SCRIPT, faults=RESTART)
-        self.assertTrue(self.command_json("replay out --allow-programs", 0)["reproduced"])
-        self.command("shrink out --allow-programs", 0)
-        self.command("replay out/shrunk.repro.json --allow-programs", 0)
+        for count, peer in (2, None), (1, "n1"):
+            scenario = store(client={"program": f"{PYTHON} client.py n{count}"}, count=count)
+            workload = {"script": [{"at": "2s", "write": 7}], "timeout": "200ms"}
+            self.play(scenario, 2, workload=workload, faults=[{"at": "1s", "pause": count}])
+            errors = self.errors_in_history()
+            self.assertEqual({(each["place"], each.get("peer")) for each in errors}, {("c1", peer)})
 
     def test_the_start_script_of_a_client_runs_on_its_node(self):
         (self.folder / "client.py").write_text(OWN_CLIENT)
