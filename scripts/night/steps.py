@@ -17,6 +17,9 @@ NOT_SWEPT = (
     "external/*",  # their programs must be built first
     "two_phase_commit/three_shards.json",  # holds in a run; a sweep shows that the protocol blocks
 )
+# The CPUs of these scenarios have little to spare. After random faults, retries can keep them
+# overloaded for good, and such a run rightly gets no verdict.
+NEAR_CAPACITY = ("guide/leader.json", "placement/hot_key.json", "placement/hot_shard.json")
 SLOW_EVENTS_PER_SECOND = 200_000
 ENOUGH_RUNS = 2000  # a sweep of this size must reach its coverage goals
 
@@ -67,11 +70,13 @@ def misses_goals(summary):
         goal["open"] and goal["demanded"] and not goal["count"] for goal in summary["coverage"])
 
 
+def most_runs_held(summary):
+    return summary["held"] > summary["inconclusive"]
+
+
 def was_too_short(summary):
-    """Whether a sweep ran out of time before its first verdict, or before it reached its goals."""
-    return (summary["runs"] < ENOUGH_RUNS and summary["inconclusive"] == summary["starved"]
-            and summary["diverged"] == 0
-            and (misses_goals(summary) or summary["runs"] == summary["starved"]))
+    """Whether a sweep ran out of time before it had enough verdicts, or had reached its goals."""
+    return summary["runs"] < ENOUGH_RUNS and (misses_goals(summary) or not most_runs_held(summary))
 
 
 def sweep(night, job, scenario, seconds, *more):
@@ -86,7 +91,11 @@ def sweep(night, job, scenario, seconds, *more):
     if code not in (0, 2):
         raise Failed(meaning(code))
     summary = json.loads((out / "summary.json").read_text("utf-8"))
-    is_complete = code == 0 and not misses_goals(summary)
+    has_unjudged_runs = summary["inconclusive"] > summary["starved"]
+    if summary["diverged"] or (has_unjudged_runs and not any(map(scenario.match, NEAR_CAPACITY))):
+        raise Failed(meaning(code))
+    has_held = most_runs_held(summary) if has_unjudged_runs else code == 0
+    is_complete = has_held and not misses_goals(summary)
     if not is_complete and not was_too_short(summary):
         raise Failed(meaning(code) if code else "a coverage goal was never reached")
     shutil.rmtree(out)

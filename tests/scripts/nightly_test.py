@@ -2,6 +2,8 @@
 import contextlib
 import fcntl
 import io
+import json
+import re
 import types
 import unittest
 from unittest import mock
@@ -115,11 +117,28 @@ class Scripts(NightCase):
         self.assertEqual(len(shown), 1)
         self.assertRegex(shown.pop(), r'"name": "\D*7\b')
 
-    def test_an_inconclusive_sweep_fails_its_step(self):
-        summary = ('{"runs": 9, "inconclusive": 1, "starved": 0, "diverged": 0, '
-                   '"values": [{"arguments": ""}]}')
+    def failed_sweeps(self, pattern, code, **counts):
+        """Runs the step `sweeps`, and returns the scenarios that fail it. The sweeps whose folder
+        matches the pattern end with this exit code and these counts; all others hold."""
+        good = {"runs": 9, "held": 9, "inconclusive": 0, "starved": 0, "diverged": 0,
+                "values": [{"arguments": ""}]}
         write = f'''while [ "$1" != --out ]; do shift; done; mkdir "$2"
-                    echo '{summary}' >"$2/summary.json"; case $2 in *chubby) exit 2; esac'''
+                    case $2 in {pattern})
+                        echo '{json.dumps(good | counts)}' >"$2/summary.json"; exit {code}
+                    esac
+                    echo '{json.dumps(good)}' >"$2/summary.json"'''
         done = self.script("nightly", write, "--for", "1h", "sweeps")
-        self.assertEqual(done.returncode, 1)
-        self.assertIn("scenarios/locks/chubby.json: inconclusive", done.stdout)
+        failed = set(re.findall(r"scenarios/(\S+)\.json: ", done.stdout))
+        self.assertEqual(done.returncode, bool(failed))
+        return failed
+
+    def test_an_inconclusive_run_fails_its_step_unless_the_scenario_is_near_capacity(self):
+        failed = self.failed_sweeps("*chubby|*placement_hot_key", 2, held=8, inconclusive=1)
+        self.assertEqual(failed, {"locks/chubby"})
+
+    def test_a_scenario_near_capacity_must_still_be_safe_repeat_and_mostly_hold(self):
+        for code, counts in ((1, {"held": 7, "inconclusive": 1}),
+                             (2, {"held": 8, "inconclusive": 1, "diverged": 1}),
+                             (2, {"runs": 5000, "held": 2000, "inconclusive": 3000})):
+            failed = self.failed_sweeps("*placement_hot_key", code, **counts)
+            self.assertEqual(failed, {"placement/hot_key"})
