@@ -17,11 +17,12 @@ NOT_SWEPT = (
     "external/*",  # their programs must be built first
     "two_phase_commit/three_shards.json",  # holds in a run; a sweep shows that the protocol blocks
 )
-# The CPUs of these scenarios have little to spare. After random faults, retries can keep them
-# overloaded for good, and such a run rightly gets no verdict.
-NEAR_CAPACITY = ("guide/leader.json", "placement/hot_key.json", "placement/hot_shard.json")
+# Requests cost CPU time in these scenarios. After random faults, retries can keep a CPU overloaded
+# for good, and such a run rightly gets no verdict. That happens in up to a fifth of the runs.
+MAY_OVERLOAD = ("guide/leader.json", "placement/hot_key.json", "placement/hot_shard.json")
 SLOW_EVENTS_PER_SECOND = 200_000
 ENOUGH_RUNS = 2000  # a sweep of this size must reach its coverage goals
+FEW_RUNS = 20  # among so few, most may be overloaded by chance
 
 
 @dataclasses.dataclass
@@ -70,13 +71,16 @@ def misses_goals(summary):
         goal["open"] and goal["demanded"] and not goal["count"] for goal in summary["coverage"])
 
 
-def most_runs_held(summary):
-    return summary["held"] > summary["inconclusive"]
+def is_excused(scenario, summary):
+    """Whether overload excuses the runs without a verdict. Only the first one has a reason."""
+    return (any(map(scenario.match, MAY_OVERLOAD))
+            and any("is overloaded" in each["message"] for each in summary["reservations"])
+            and (summary["held"] > summary["inconclusive"] or summary["runs"] <= FEW_RUNS))
 
 
 def was_too_short(summary):
-    """Whether a sweep ran out of time before it had enough verdicts, or had reached its goals."""
-    return summary["runs"] < ENOUGH_RUNS and (misses_goals(summary) or not most_runs_held(summary))
+    """Whether a sweep ran out of time before its first verdict, or before it reached its goals."""
+    return summary["runs"] < ENOUGH_RUNS and (misses_goals(summary) or summary["held"] == 0)
 
 
 def sweep(night, job, scenario, seconds, *more):
@@ -92,9 +96,9 @@ def sweep(night, job, scenario, seconds, *more):
         raise Failed(meaning(code))
     summary = json.loads((out / "summary.json").read_text("utf-8"))
     has_unjudged_runs = summary["inconclusive"] > summary["starved"]
-    if summary["diverged"] or (has_unjudged_runs and not any(map(scenario.match, NEAR_CAPACITY))):
+    if summary["diverged"] or (has_unjudged_runs and not is_excused(scenario, summary)):
         raise Failed(meaning(code))
-    has_held = most_runs_held(summary) if has_unjudged_runs else code == 0
+    has_held = summary["held"] > 0 if has_unjudged_runs else code == 0
     is_complete = has_held and not misses_goals(summary)
     if not is_complete and not was_too_short(summary):
         raise Failed(meaning(code) if code else "a coverage goal was never reached")

@@ -121,7 +121,7 @@ class Scripts(NightCase):
         """Runs the step `sweeps`, and returns the scenarios that fail it. The sweeps whose folder
         matches the pattern end with this exit code and these counts; all others hold."""
         good = {"runs": 9, "held": 9, "inconclusive": 0, "starved": 0, "diverged": 0,
-                "values": [{"arguments": ""}]}
+                "values": [{"arguments": ""}], "reservations": [{"message": "n1 is overloaded"}]}
         write = f'''while [ "$1" != --out ]; do shift; done; mkdir "$2"
                     case $2 in {pattern})
                         echo '{json.dumps(good | counts)}' >"$2/summary.json"; exit {code}
@@ -132,13 +132,15 @@ class Scripts(NightCase):
         self.assertEqual(done.returncode, bool(failed))
         return failed
 
-    def test_an_inconclusive_run_fails_its_step_unless_the_scenario_is_near_capacity(self):
+    def test_an_inconclusive_run_fails_its_step_unless_the_scenario_may_overload(self):
         failed = self.failed_sweeps("*chubby|*placement_hot_key", 2, held=8, inconclusive=1)
         self.assertEqual(failed, {"locks/chubby"})
 
-    def test_a_scenario_near_capacity_must_still_be_safe_repeat_and_mostly_hold(self):
+    def test_a_scenario_that_may_overload_must_still_be_safe_repeat_and_mostly_hold(self):
         for code, counts in ((1, {"held": 7, "inconclusive": 1}),
                              (2, {"held": 8, "inconclusive": 1, "diverged": 1}),
+                             (2, {"held": 8, "inconclusive": 1, "reservations": []}),
+                             (2, {"runs": 50, "held": 0, "inconclusive": 50}),
                              (2, {"runs": 5000, "held": 2000, "inconclusive": 3000})):
             failed = self.failed_sweeps("*placement_hot_key", code, **counts)
             self.assertEqual(failed, {"placement/hot_key"})
