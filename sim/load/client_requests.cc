@@ -172,10 +172,7 @@ void Client::deliver(NodeId from, PayloadRef payload, StepContext& context) {
   const Duration min_think_time = switches_server ? reconnect_pause : Duration{};
   if (switches_server) server_chooser_.note_failure(session.route);
   if (outcome != Outcome::ok) {
-    // A program on the client's own node passes on the answer of the server that was chosen.
-    const bool is_from_server = from && from != context.self;
-    session.failure =
-        answer.failure(is_from_server ? from : server_chooser_.destination(session.route));
+    session.failure = answer.failure(from ? from : server_chooser_.destination(session.route));
   }
   switch (outcome) {
     case Outcome::ok:

@@ -18,8 +18,7 @@ namespace {
 class DivertedClient : public ProcessWrapper {
  public:
   explicit DivertedClient(const ClientSettings& settings)
-      : ProcessWrapper(std::make_unique<Client>(settings)),
-        has_one_server_(settings.targets.size() == 1) {}
+      : ProcessWrapper(std::make_unique<Client>(settings)) {}
   std::unique_ptr<Process> clone() const override {
     return std::make_unique<DivertedClient>(*this);
   }
@@ -37,10 +36,9 @@ class DivertedClient : public ProcessWrapper {
 
  protected:
   // By default, the requests go to a program on the same node. It chooses its own servers, so
-  // nobody else knows which of several has failed a request.
+  // nobody else knows which of them has failed a request.
   virtual void divert(StepContext& context) {
     for (Outgoing& each : context.effects->sends) each.to = context.self;
-    if (has_one_server_) return;
     correct_failures(context, [&](const RequestId&, RequestFailure& failure) {
       failure = {failure.cause, context.self};
     });
@@ -66,8 +64,6 @@ class DivertedClient : public ProcessWrapper {
   } catch (const WrongSetting&) {
     context.record_exception({});
   }
-
-  bool has_one_server_;
 };
 
 // Keeps a pool of connections, each with at most one open request.

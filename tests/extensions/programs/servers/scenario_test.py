@@ -244,12 +244,14 @@ class Clients(ServerCase):
 
     def test_a_program_that_chooses_its_server_blames_no_other(self):
         (self.folder / "client.py").write_text(OWN_CLIENT)
-        for count, peer in (2, None), (1, "n1"):
-            scenario = store(client={"program": f"{PYTHON} client.py n{count}"}, count=count)
+        client = {"program": PYTHON + " client.py n2"}
+        in_another_group = store(client=client)
+        in_another_group["nodes"]["replica"] = store()["nodes"]["s"]
+        for scenario in store(client=client, count=2), in_another_group:
             workload = {"script": [{"at": "2s", "write": 7}], "timeout": "200ms"}
-            self.play(scenario, 2, workload=workload, faults=[{"at": "1s", "pause": count}])
+            self.play(scenario, 2, workload=workload, faults=[{"at": "1s", "pause": 2}])
             errors = self.errors_in_history()
-            self.assertEqual({(each["place"], each.get("peer")) for each in errors}, {("c1", peer)})
+            self.assertEqual({(each["place"], each.get("peer")) for each in errors}, {("c1", None)})
 
     def test_the_start_script_of_a_client_runs_on_its_node(self):
         (self.folder / "client.py").write_text(OWN_CLIENT)
