@@ -18,7 +18,7 @@ NOT_SWEPT = (
     "two_phase_commit/three_shards.json",  # holds in a run; a sweep shows that the protocol blocks
 )
 # Requests cost CPU time in these scenarios. After random faults, retries can keep a CPU overloaded
-# for good, and such a run rightly gets no verdict. That happens in up to a fifth of the runs.
+# for good, and such a run rightly gets no verdict. That ends a quarter of the runs of hot_key.
 MAY_OVERLOAD = ("guide/leader.json", "placement/hot_key.json", "placement/hot_shard.json")
 SLOW_EVENTS_PER_SECOND = 200_000
 ENOUGH_RUNS = 2000  # a sweep of this size must reach its coverage goals
@@ -72,7 +72,7 @@ def misses_goals(summary):
 
 
 def is_excused(scenario, summary):
-    """Whether overload excuses the runs without a verdict. Only the first one has a reason."""
+    """Whether overload excuses the runs without a verdict. A summary quotes only the first."""
     return (any(map(scenario.match, MAY_OVERLOAD))
             and any("is overloaded" in each["message"] for each in summary["reservations"])
             and (summary["held"] > summary["inconclusive"] or summary["runs"] <= FEW_RUNS))

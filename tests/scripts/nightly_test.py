@@ -136,6 +136,9 @@ class Scripts(NightCase):
         failed = self.failed_sweeps("*chubby|*placement_hot_key", 2, held=8, inconclusive=1)
         self.assertEqual(failed, {"locks/chubby"})
 
+    def test_among_few_runs_most_may_be_overloaded(self):
+        self.assertEqual(self.failed_sweeps("*placement_hot_key", 2, held=3, inconclusive=6), set())
+
     def test_a_scenario_that_may_overload_must_still_be_safe_repeat_and_mostly_hold(self):
         for code, counts in ((1, {"held": 7, "inconclusive": 1}),
                              (2, {"held": 8, "inconclusive": 1, "diverged": 1}),
