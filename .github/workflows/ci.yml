@@ -15,7 +15,15 @@ jobs:
       options: --init
     timeout-minutes: 90
     steps:
+      # The linters need the history to tell new files from old ones. Without Git, the checkout is
+      # a plain copy. The workspace belongs to another user than the container's.
+      - name: Install Git
+        run: |
+          apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
       - uses: ./.github/actions/compiler-cache
         with:
           name: debian-${{ matrix.debian }}
