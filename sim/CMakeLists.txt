@@ -1,6 +1,5 @@
 # Text files that are built in; see base/embedded.h.
 file(GLOB_RECURSE embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
-  base/*.tsv
   cli/shells/* cli/starters/* extensions/programs/starters/* extensions/programs/host/*.py
   extensions/histories/*.css extensions/histories/*.js
   nemesis/profiles/*.json

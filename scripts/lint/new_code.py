@@ -31,7 +31,7 @@ STARTERS = ROOT / "sim/extensions/programs/starters"
 KIT, RAFT_OF_KIT = STARTERS / "kits/6.5840", ROOT / "tests/extensions/programs/lab"
 ADAPTERS = ROOT / "algorithms/external"
 # Inputs that are wrong on purpose, expected outputs, and what older versions have stored.
-TEST_DATA = re.compile(r"tests/(stored|(.*/)?(bad|golden))/")
+TEST_DATA = re.compile(r"tests/(stored/versions|(.*/)?(bad|golden))/")
 
 Item = TypeVar("Item")
 

@@ -55,7 +55,9 @@ def arguments():
     parser.add_argument("--kind", action="append", default=[])
     parser.add_argument("--json", action="store_true")
     parser.add_argument("--directory", default=".")
+    parser.add_argument("--upgraded", nargs=2, action="append", default=[])
     options = parser.parse_intermixed_args()
+    data.UPGRADED.update((os.path.normpath(result), copy) for result, copy in options.upgraded)
     os.chdir(options.directory)
     options.kinds = [w for w in options.words if w in (*KINDS, "all") and not os.path.isdir(w)]
     options.places = [w for w in options.words if w not in options.kinds]
@@ -145,7 +147,7 @@ def main():
         print(f"ballast: {why}", file=sys.stderr)
         return 66
     except KeyError as key:
-        print(f"ballast: the results lack {key}; make them with this version", file=sys.stderr)
+        print(f"ballast: the results lack {key}", file=sys.stderr)
         return 65
     try:
         for wish in options.cells:
@@ -199,5 +201,5 @@ if __name__ == "__main__":
         # Results are files that anybody may have edited, so any part of them may be missing.
         progress()
         print(f"ballast: these results cannot be drawn ({type(error).__name__}: {error}); if they "
-              "are unchanged results of this version, please report that as a bug", file=sys.stderr)
+              "are unchanged, please report that as a bug", file=sys.stderr)
         sys.exit(65)

@@ -13,6 +13,10 @@ FEW_OPEN = 0.01  # every run ends with some open requests; a larger share may be
 
 UNITS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0, "d": 86400.0}
 
+# For each result of an earlier version, a folder with those of its files that `ballast` has
+# upgraded to the present format.
+UPGRADED: dict[str, str] = {}
+
 
 class NoData(Exception):
     """The requested plot cannot be drawn; the message says why."""
@@ -52,10 +56,17 @@ def as_label(text):
     return shown.replace("$", r"\$")
 
 
+def present(path: str) -> str:
+    """Returns the file that has the content of this one in the present format."""
+    folder, name = os.path.split(path)
+    copy = UPGRADED.get(os.path.normpath(folder))
+    return os.path.join(copy, name) if copy and name in os.listdir(copy) else path
+
+
 def rows_of(path):
     if not os.path.exists(path):
         return []
-    with open(path, encoding="utf-8", newline="") as file:
+    with open(present(path), encoding="utf-8", newline="") as file:
         return list(csv.DictReader(io.StringIO(file.read().replace("$", r"\$"))))
 
 
@@ -215,7 +226,7 @@ def share(text):
 
 def read_json(path):
     try:
-        with open(path, encoding="utf-8") as file:
+        with open(present(path), encoding="utf-8") as file:
             return json.load(file)
     except (OSError, ValueError) as error:
         raise NoData(f"{path}: cannot be read: {error}") from None
@@ -239,7 +250,7 @@ def read_run(path):
     series.add_metrics({
         key: {"value": value, "unit": "duration" if key.endswith("_ns") else
               "share" if key in summary.get("shares", []) else "number"}
-        for key, value in summary.get("metrics", {}).items()})
+        for key, value in summary["metrics"].items()})
     return Results(path, as_label(summary["scenario"]), f"seed {summary['seed']}", [series], [])
 
 
@@ -285,9 +296,7 @@ def confidence_of(summary):
 
 
 def first_warning(summary):
-    """Returns its message, or "". In results of version 0.2.0, a warning is only a string."""
-    warning = next(iter(summary["warnings"]), "")
-    return warning if isinstance(warning, str) else warning["message"]
+    return next((each["message"] for each in summary["warnings"]), "")
 
 
 def read_sweep(path):

@@ -75,7 +75,7 @@ def over_time(results):
         for ax in axes[:2]:
             ax.legend(loc="upper left", markerscale=1.5, ncol=2, columnspacing=1)
         shade(axes, run.faults, end)
-        figures = read_json(os.path.join(run.folder, "summary.json")).get("metrics", {})
+        figures = read_json(os.path.join(run.folder, "summary.json"))["metrics"]
         heading = [textwrap.fill(run.label, 50)] if len(runs) > 1 else []
         if "within_objective" in figures:
             heading.append(f"{style.amount(figures['within_objective'], 'share')} within the "

@@ -3,7 +3,7 @@ import json
 import os
 from dataclasses import dataclass
 
-from data import NoData
+from data import NoData, present
 
 
 @dataclass
@@ -24,7 +24,7 @@ def facts(folder):
     path = os.path.join(folder, "trace.jsonl")
     if not os.path.exists(path):
         raise NoData(f"inference: {path} is missing; {advice}")
-    with open(path, encoding="utf-8") as file:
+    with open(present(path), encoding="utf-8") as file:
         if json.loads(next(file))["left_out"]:
             raise NoData(f"inference: {path} has gaps; {advice}")
         yield from (json.loads(line) for line in file if '"what":"stated"' in line)

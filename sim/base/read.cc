@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 
-#include "sim/base/embedded.h"
 #include "sim/base/parse.h"
 #include "sim/base/parts.h"
 #include "sim/base/similar_names.h"
@@ -167,12 +166,10 @@ void ObjectReader::missing(std::string_view key) {
   good_ = false;
 }
 
-// A result holds every option with its default. It must still replay after an option is removed,
-// and in a build without a part that the run did not use, as in `"inference": null`.
+// A result holds every option with its default. It must still replay in a build without a part that
+// the run did not use, as in `"inference": null`.
 static bool is_default_of_absent_option(const Value& member) {
-  if (member.is(Value::Kind::null)) return !needs_absent_part(member.key).empty();
-  const std::string_view table = embedded_files("sim/base/removed.tsv").front().text;
-  return table.find("\n" + member.key + "\t" + to_text(member) + "\n") != std::string_view::npos;
+  return member.is(Value::Kind::null) && !needs_absent_part(member.key).empty();
 }
 
 bool ObjectReader::finish() {

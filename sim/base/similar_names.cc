@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "sim/base/embedded.h"
 #include "sim/base/glossary.h"
 #include "sim/base/text.h"
 
@@ -115,18 +114,6 @@ std::string_view with_shared_words(const NameWords& name, const std::vector<Know
 
 }  // namespace
 
-// A row is "old TAB new TAB where".
-std::string_view new_name(std::string_view old, std::span<const std::string_view> candidates) {
-  const std::string_view table = embedded_files("sim/base/renamed.tsv").front().text;
-  const std::string row_start = "\n" + std::string(old) + "\t";
-  if (table.find(row_start) == std::string_view::npos) return {};
-  for (const std::string_view candidate : candidates) {
-    const std::string row = row_start + std::string(candidate) + "\t";
-    if (table.find(row) != std::string_view::npos) return candidate;
-  }
-  return {};
-}
-
 std::string_view closest_spelling(std::string_view name,
                                   std::span<const std::string_view> candidates) {
   std::string_view best;
@@ -148,8 +135,6 @@ NameMatch best_match(std::string_view name, std::span<const std::string_view> ca
   // Nobody types a longer name, and comparing the words of a huge text would be slow.
   constexpr std::size_t longest_name = 200;
   if (name.size() > longest_name) return {};
-  if (const auto renamed = new_name(name, candidates); !renamed.empty())
-    return {renamed, Likeness::same};
 
   NameWords words = words_of_name(name);
   std::vector<KnownName> known;

@@ -13,7 +13,7 @@ enum class Likeness : std::uint8_t {
   shared_words,  // One name has all the words of the other: "packet_loss" and "loss".
   misspelled,    // They are at most two edits apart, or one for a short name.
   synonym,       // The glossary says so: "fsync" and "flush".
-  same  // They differ in case, separators, a plural or a unit ("latencyMs"), or one was renamed.
+  same           // They differ in case, separators, a plural or a unit ("latencyMs").
 };
 
 struct NameMatch {
@@ -30,8 +30,5 @@ std::string_view closest(std::string_view name, std::span<const std::string_view
 // Ballast does not know may well be valid.
 std::string_view closest_spelling(std::string_view name,
                                   std::span<const std::string_view> candidates);
-
-// Returns the candidate that has replaced an old name according to renamed.tsv, or an empty name.
-std::string_view new_name(std::string_view old, std::span<const std::string_view> candidates);
 
 }  // namespace ballast

@@ -6,7 +6,7 @@
 set(ballast_cold_nemesis
   "/nemesis/baseline_runs[.]|/nemesis/random_faults[.]|/nemesis/run_mix[.]|/nemesis/variations[.]")
 string(JOIN | ballast_cold_sources
-  "^sim/(cli|command|curve|replay|scenario|sweep|trials)/"
+  "^sim/(cli|command|curve|replay|scenario|stored|sweep|trials)/"
   ${ballast_cold_nemesis}
   "^sim/output/(files/|story/|page/page[.]cc$|grid_table[.]cc$|result[.]cc$|assertions[.]cc$)"
   "^sim/extensions/[a-z]+/(commands|explanations|exports|import)/"
@@ -33,7 +33,7 @@ set(ballast_merged_units
   scenario   "^sim/scenario/"
   run        "^sim/run/"
   algorithm  "^algorithms/"
-  observers  "/observability/.*/(collector|spans|tracer)[.]cc$"
+  observers  "/observability/.*/(collector|details|spans|tracer)[.]cc$"
   extension  "${ballast_cold_sources}"
   # The tests of one unit are also one program.
   searches   "^tests/(curve|replay|sweep|trials)/"

@@ -9,13 +9,17 @@
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/settings.h"
+#include "sim/stored/upgrade.h"
 
 namespace ballast {
 namespace {
 
-// Ballast writes these scenarios with their recordings in place, so they may be of any size.
-bool is_written_by_ballast(const std::string& file) {
-  return file.ends_with("scenario.resolved.json") || file.ends_with("shrunk.json");
+// Ballast stores a scenario with its recordings in place, so that one may be of any size.
+std::optional<StoredDocument> parse_scenario(const std::string& text, const std::string& file,
+                                             Problems& problems) {
+  if (is_stored_scenario(file, text)) return parse_stored(text, file, problems);
+  std::optional<Value> value = parse_limited_json(text, file, problems);
+  return value ? std::optional(StoredDocument{std::move(*value)}) : std::nullopt;
 }
 
 std::optional<ForeignFormat>& foreign_format() {
@@ -34,18 +38,17 @@ std::string shown_name(const std::string& file) { return file == "-" ? "stdin" :
 }  // namespace
 
 FileText read_scenario_file(const std::string& file) {
-  return read_file(file, is_written_by_ballast(file) ? result_file_bytes : usual_file_bytes);
+  return read_file(file, is_stored_scenario(file) ? result_file_bytes : usual_file_bytes);
 }
 
 std::optional<Scenario> load_text(const ScenarioOptions& options, const std::string& text,
                                   Problems& problems, std::vector<std::string>* varied_paths) {
   const std::size_t before = problems.count();
-  std::optional<Value> value = is_written_by_ballast(options.file)
-                                   ? parse_json(text, options.file, problems)
-                                   : parse_limited_json(text, options.file, problems);
-  if (!value) return std::nullopt;
-  replace_program(*value, options.program, problems);  // first, so that --set reaches its options
-  ScenarioEditor editor(std::move(*value), options.file, options.recordings);
+  std::optional<StoredDocument> document = parse_scenario(text, options.file, problems);
+  if (!document) return std::nullopt;
+  // The program comes first, so that --set reaches its options.
+  replace_program(document->value, options.program, problems);
+  ScenarioEditor editor(std::move(document->value), options.file, options.recordings);
   for (const std::string& assignment : options.set) editor.set(assignment, "--set", problems);
   std::vector<std::string> paths;
   for (const std::string& assignment : options.varied) {
@@ -54,6 +57,7 @@ std::optional<Scenario> load_text(const ScenarioOptions& options, const std::str
   std::optional<Scenario> scenario = editor.scenario(problems);
   if (problems.count() != before) return std::nullopt;
   if (scenario && options.until) scenario->until = options.until;
+  if (scenario) std::ranges::copy(document->replacements, std::back_inserter(scenario->notes));
   if (varied_paths != nullptr) *varied_paths = std::move(paths);
   return scenario;
 }

@@ -15,10 +15,12 @@
 #include <vector>
 
 #include "sim/base/embedded.h"
+#include "sim/base/escape.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/terminal.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/output.h"
+#include "sim/stored/upgrade.h"
 
 namespace ballast {
 namespace {
@@ -81,6 +83,12 @@ std::optional<std::string> find_python(const std::string& folder) {
   return std::nullopt;
 }
 
+void write_file(const std::string& path, std::string_view text) {
+  std::ofstream out(path, std::ios::binary);
+  out << text;
+  close_or_throw(out, path);
+}
+
 // The plotting code, as a temporary folder that Python can run.
 class PlotCode {
  public:
@@ -100,12 +108,8 @@ class PlotCode {
   }
 
   const std::string& write() const {
-    for (const EmbeddedFile& file : embedded_files("scripts/plots/")) {
-      const std::string path = folder_ + std::string(file.path.substr(file.path.rfind('/')));
-      std::ofstream out(path, std::ios::binary);
-      out << file.text;
-      close_or_throw(out, path);
-    }
+    for (const EmbeddedFile& file : embedded_files("scripts/plots/"))
+      write_file(folder_ + std::string(file.path.substr(file.path.rfind('/'))), file.text);
     return folder_;
   }
 
@@ -113,10 +117,39 @@ class PlotCode {
   std::string folder_;
 };
 
+// The plotting code knows only the present formats. So the files of an older result are upgraded
+// into a folder of their own. Returns that folder, or nothing if the result needs none.
+std::optional<std::string> upgraded_copy(const std::string& result, const std::string& folder) {
+  bool is_older = false;
+  for (const char* name :
+       {"summary.json", "scenario.resolved.json", "runs.csv", "grid.csv", "trace.jsonl"}) {
+    StoredText file;
+    try {
+      file = read_stored_text(result + "/" + name);
+    } catch (const InputError& error) {
+      // The plotting code reports what is missing or broken, if a picture needs it.
+      if (error.reports.front().code == ErrorCode::unsupported) throw;
+    }
+    // The summary comes first, and tells whether the others are worth reading.
+    if (!file.was_older && !is_older) return std::nullopt;
+    if (!file.was_older) continue;
+    is_older = true;
+    std::error_code ignored;
+    std::filesystem::create_directory(folder, ignored);
+    write_file(folder + "/" + name, file.text);
+  }
+  return folder;
+}
+
+std::string not_an_option(const std::string& path) {
+  return path.starts_with('-') ? "./" + path : path;
+}
+
 // Python, matplotlib and version managers all read files of the working directory, which may be a
 // stranger's. So Python starts in the folder of the plotting code. The option -I would hide a
 // matplotlib that pip has installed for the user, or that PYTHONPATH names.
-ExitCode run_plots(const std::vector<std::string>& arguments, ChildOutput output) {
+ExitCode run_plots(const std::vector<std::string>& results, const std::vector<std::string>& options,
+                   ChildOutput output) {
   catch_interrupts();  // so that the folder is removed
   const PlotCode code;
   const std::string& folder = code.write();
@@ -124,29 +157,32 @@ ExitCode run_plots(const std::vector<std::string>& arguments, ChildOutput output
   if (!python) return is_interrupted() ? ExitCode::interrupted : ExitCode::unavailable;
   std::vector<std::string> words{*python, "-B", folder,
                                  "--directory=" + std::filesystem::current_path().string()};
-  words.insert(words.end(), arguments.begin(), arguments.end());
+  words.insert(words.end(), options.begin(), options.end());
+  for (const std::string& each : results) {
+    words.push_back(not_an_option(each));
+    const auto copy = upgraded_copy(each, formatted("{}/upgraded-{}", folder, words.size()));
+    if (!copy) continue;
+    complain(formatted("ballast: an earlier version has stored {}; these are its stored figures\n",
+                       visible(each)));
+    words.insert(words.end(), {"--upgraded", not_an_option(each), *copy});
+  }
   const std::optional<int> status = run_to_end(words, folder, output);
   if (!status || is_interrupted()) return ExitCode::interrupted;
   // Python ends with 1 after an exception, which must not read as a violation.
   return *status == 1 ? ExitCode::io_error : static_cast<ExitCode>(*status);
 }
 
-std::string not_an_option(const std::string& path) {
-  return path.starts_with('-') ? "./" + path : path;
-}
-
 }  // namespace
 
-ExitCode draw_pictures(const std::vector<std::string>& words, std::vector<std::string> options) {
-  for (const std::string& word : words) options.push_back(not_an_option(word));
-  return run_plots(options, ChildOutput::shown);
+ExitCode draw_pictures(const std::vector<std::string>& words,
+                       const std::vector<std::string>& options) {
+  return run_plots(words, options, ChildOutput::shown);
 }
 
 ExitCode add_picture(Result& result, const std::string& results, const std::string& kind,
                      bool wanted) {
   const ExitCode code =
-      wanted ? run_plots({not_an_option(results), "--kind=" + kind}, ChildOutput::only_errors)
-             : ExitCode::held;
+      wanted ? run_plots({results}, {"--kind=" + kind}, ChildOutput::only_errors) : ExitCode::held;
   result.next.push_back(
       wanted && code == ExitCode::held
           ? ResultLine{"picture", formatted("{}/plots/{}.png, and .svg", visible(results), kind)}

@@ -10,7 +10,8 @@
 namespace ballast {
 
 // Runs the plotting code on folders and kinds of pictures, and lets it print what it has drawn.
-ExitCode draw_pictures(const std::vector<std::string>& words, std::vector<std::string> options);
+ExitCode draw_pictures(const std::vector<std::string>& words,
+                       const std::vector<std::string>& options);
 
 // Draws one kind of picture for a folder of results if it is `wanted`. Adds the path to
 // Result::next, or else the command that draws. Errors go to standard error. Without matplotlib,

@@ -48,8 +48,10 @@ NamedRun find_run(const std::string& path, const Arguments& arguments,
     throw input_error(ErrorCode::cannot_read, sources.error, ExitCode::no_input);
   NamedRun run;
   Problems problems;
-  std::optional<Value> value = parse_json(sources.texts[0].text, sources.texts[0].name, problems);
-  if (!value || !problems.empty()) throw problems.to_error();
+  std::optional<StoredDocument> first =
+      parse_stored(sources.texts[0].text, sources.texts[0].name, problems);
+  if (!first) throw problems.to_error();
+  std::optional<Value> value = std::move(first->value);
   if (sources.texts.size() == 2 || value->find("scenario") != nullptr) {
     run.repro = read_sources(sources, problems, {arguments.text("--program")});
     if (!run.repro) throw problems.to_error();

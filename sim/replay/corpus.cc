@@ -11,7 +11,6 @@
 #include "sim/output/files/invocation.h"
 #include "sim/output/text/names.h"
 #include "sim/replay/fix.h"
-#include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {
@@ -43,13 +42,12 @@ CorpusCase replay(const Corpus::Entry& entry) {
 void add_entry(const std::string& file, const std::string& text, const std::vector<Scenario>& swept,
                Corpus& corpus, InputError& mistakes) {
   Problems problems;
-  std::optional<Value> value = parse_json(text, file, problems);
-  if (value && problems.empty()) {
-    for (Value& member : value->children) {
+  if (std::optional<StoredDocument> entry = parse_stored(text, file, problems)) {
+    for (Value& member : entry->value.children) {
       const std::string why = member.key == "scenario" ? programs().adopt(member, file, swept) : "";
       if (!why.empty()) return corpus.skipped.push_back({file, {}, CorpusResult::skipped, why});
     }
-    std::optional<Repro> repro = read_repro(*value, file, problems);
+    std::optional<Repro> repro = read_repro(*entry, file, problems);
     if (repro) corpus.entries.push_back({file, std::move(*repro)});
   }
   mistakes.append(problems.to_error());

@@ -46,7 +46,11 @@ std::vector<TraceRecord> records_of(const Scenario& scenario, std::uint64_t firs
 
 Divergence first_divergence(const Scenario& a, const Scenario& b, std::size_t context) {
   const RunOutcome of_a = run(a, demands_of(a));
-  const RunOutcome of_b = run(b, demands_of(b));
+  return first_divergence(a, of_a, b, run(b, demands_of(b)), context);
+}
+
+Divergence first_divergence(const Scenario& a, const RunOutcome& of_a, const Scenario& b,
+                            const RunOutcome& of_b, std::size_t context) {
   Divergence result;
   Repro expected;
   expected.fingerprint = of_a.fingerprint;

@@ -27,5 +27,8 @@ struct Divergence {
 };
 // Locates the divergence roughly by the prefix hashes, then compares event by event.
 Divergence first_divergence(const Scenario& a, const Scenario& b, std::size_t context);
+// The same if the outcomes are known.
+Divergence first_divergence(const Scenario& a, const RunOutcome& of_a, const Scenario& b,
+                            const RunOutcome& of_b, std::size_t context);
 
 }  // namespace ballast

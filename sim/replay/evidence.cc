@@ -19,20 +19,19 @@ namespace fs = std::filesystem;
 
 constexpr std::array<std::string_view, 2> evidence_files{"trace.jsonl", "history.jsonl"};
 
-std::optional<Value> document_in(const std::string& file) {
+std::optional<StoredDocument> document_in(const std::string& file) {
   const FileText content = read_file(file, result_file_bytes);
   if (content.status != FileStatus::complete) return std::nullopt;
   Problems problems;
-  const std::optional<Value> value = parse_json(content.text, file, problems);
-  return problems.empty() ? value : std::nullopt;
+  return parse_stored(content.text, file, problems);
 }
 
 // Whether the scenario would start a program that a reader of the repro.json has not seen.
 bool hides_program(const Value& scenario, const std::string& repro_file) {
   if (!names_program(scenario)) return false;
-  const std::optional<Value> repro = document_in(repro_file);
+  const std::optional<StoredDocument> repro = document_in(repro_file);
   if (!repro) return false;
-  const Value* seen = repro->find("scenario");
+  const Value* seen = repro->value.find("scenario");
   if (seen != nullptr) seen = seen->find("nodes");
   return seen == nullptr || to_json(*seen) != to_json(*scenario.find("nodes"));
 }
@@ -60,15 +59,6 @@ RecordingOptions recording_of(const std::string& trace) {
   return options;
 }
 
-bool has_older_format(const std::string& trace) {
-  constexpr std::string_view opening = R"({"seq":0,"what":"trace","format":)";
-  std::string line;
-  std::getline(std::ifstream(trace, std::ios::binary), line);
-  if (!line.starts_with(opening)) return false;
-  line.erase(0, opening.size());
-  return parse_seed(line.substr(0, line.find(','))).value_or(trace_format) < trace_format;
-}
-
 // A program's last words may hold the real time or an address, as those of Go's log.Fatal do.
 std::string_view before_last_words(std::string_view line) {
   constexpr std::string_view opening = R"("what":"assertion_failed","code":"program_ended")";
@@ -76,14 +66,8 @@ std::string_view before_last_words(std::string_view line) {
   return at == std::string_view::npos ? line : line.substr(0, at + opening.size());
 }
 
-// Returns a line of a history as it was written before failures had reasons.
-std::string without_error(const std::string& line) {
-  const std::size_t at = line.rfind(R"(,"error":{"reason":)");
-  return at == std::string::npos ? line : line.substr(0, at) + "}";
-}
-
 // Returns the number of the first line that differs, or 0.
-std::uint64_t first_difference(const std::string& one, const std::string& other, bool has_errors) {
+std::uint64_t first_difference(const std::string& one, const std::string& other, bool is_older) {
   std::ifstream a(one, std::ios::binary);
   std::ifstream b(other, std::ios::binary);
   std::string line_of_a;
@@ -92,9 +76,8 @@ std::uint64_t first_difference(const std::string& one, const std::string& other,
     const bool more = static_cast<bool>(std::getline(a, line_of_a));
     if (more != static_cast<bool>(std::getline(b, line_of_b))) return line;
     if (!more) return 0;
-    // An older version, whose failures had no reasons yet, has written all lines.
-    if (!has_errors && line_of_b == cut_history_line) return 0;
-    if (!has_errors) line_of_b = without_error(line_of_b);
+    if (is_older && line_of_b == cut_history_line) return 0;
+    if (is_older && agrees_with_older_history(line_of_a, line_of_b)) line_of_b = line_of_a;
     // The files may differ only in the final newline.
     if (before_last_words(line_of_a) != before_last_words(line_of_b) || a.eof() != b.eof())
       return line;
@@ -112,8 +95,9 @@ std::vector<Altered> find_altered(const std::string& directory) {
   });
   if (!any) return altered;
   const std::string resolved = "scenario.resolved.json";
-  std::optional<Value> value = document_in(there(resolved));
-  if (!value) return altered;
+  std::optional<StoredDocument> stored = document_in(there(resolved));
+  if (!stored) return altered;
+  Value* const value = &stored->value;
   if (hides_program(*value, there("repro.json")))
     return {{resolved, value->find("nodes")->at.line}};
   Problems problems;
@@ -123,15 +107,13 @@ std::vector<Altered> find_altered(const std::string& directory) {
   const fs::path place = fs::temp_directory_path(ignored) / "ballast-replay";
   const ResultDirectory again(place.string());  // never committed, so it is deleted
   record_run(*scenario, {recording_of(there("trace.jsonl"))}, again);
-  const std::optional<Value> summary = document_in(there("summary.json"));
-  const bool has_errors = !summary || summary->find("failures") != nullptr;
   for (const std::string_view file : evidence_files) {
     if (!fs::is_regular_file(there(file), ignored)) continue;
-    if (file == "trace.jsonl" && has_older_format(there(file))) {
+    if (file == "trace.jsonl" && read_stored_text(there(file)).was_older) {
       altered.push_back({std::string(file), 0});
       continue;
     }
-    const std::uint64_t line = first_difference(there(file), again.place(file), has_errors);
+    const std::uint64_t line = first_difference(there(file), again.place(file), stored->was_older);
     if (line > 0) altered.push_back({std::string(file), line});
   }
   return altered;

@@ -34,6 +34,21 @@ ExcerptRecorder::ExcerptRecorder(const Scenario& scenario, ExcerptOptions option
 void ExcerptRecorder::begin(const Scenario&, const World& world) {
   world_ = &world;
   excerpt_.nodes = world.node_count();
+  begin_pass();
+}
+
+void ExcerptRecorder::read(const StoredTrace& trace) {
+  excerpt_.nodes = trace.node_count();
+  while (pass_ < 2) {
+    begin_pass();
+    trace.for_each([&](const StoredRecord& record) {
+      if (record.seen.what != OccurrenceKind::handled && selects(record.seen))
+        excerpt_.records.push_back(record.worded(excerpt_.names));
+    });
+  }
+}
+
+void ExcerptRecorder::begin_pass() {
   ++pass_;
   if (last_ - first_ <= options_.limit) return;
   excerpt_.beyond_limit = last_ - first_ - options_.limit;
@@ -54,24 +69,25 @@ bool ExcerptRecorder::matches(const Occurrence& seen) const {
   return false;
 }
 
-void ExcerptRecorder::see(const Occurrence& seen, const World&) {
+bool ExcerptRecorder::selects(const Occurrence& seen) {
   if (pass_ == 1) {
-    if (!matches(seen)) return;
+    if (!matches(seen)) return false;
     first_ += seen.at.ns < options_.from.ns;
     last_ += seen.at.ns <= options_.until.ns;
-    return;
+    return false;
   }
-  if (next_ > last_) return;
+  if (next_ > last_) return false;
   note_state();
   if (next_ < last_) note_periods(seen);
-  if (!matches(seen)) return;
-  if (next_ + 1 == first_) excerpt_.earlier = seen.at;
-  if (next_ == last_) excerpt_.later = seen.at;
-  if (next_ >= first_ && next_ < last_) keep(seen);
-  ++next_;
+  if (!matches(seen)) return false;
+  const std::uint64_t number = next_++;
+  if (number + 1 == first_) excerpt_.earlier = seen.at;
+  if (number == last_) excerpt_.later = seen.at;
+  return number >= first_ && number < last_;
 }
 
-void ExcerptRecorder::keep(const Occurrence& seen) {
+void ExcerptRecorder::see(const Occurrence& seen, const World&) {
+  if (!selects(seen)) return;
   TraceRecord record = TraceRecord::of(seen, *world_);
   record.text = occurrence_text(seen, *world_, excerpt_.names);
   if (JsonWriter w(record.json); seen.fact != nullptr) seen.fact->kind().write(w, *seen.fact);
@@ -119,7 +135,7 @@ void ExcerptRecorder::note_links(const FaultPeriod& fault, Time at) {
   const std::vector<FaultPeriod> open = faults_.open_periods();
   const auto set = [&](NodeId node, NodeId peer, const std::string& label) {
     const bool holds = std::ranges::any_of(open, [&](const FaultPeriod& each) {
-      return each.name == fault.name && !each.routed && each.links.contains(node, peer);
+      return each.name == fault.name && each.links.contains(node, peer);
     });
     set_period(kind_of(fault), node, formatted("{} to {}", fault.name, label),
                peer ? holds : fault.is_open(), at);
@@ -137,8 +153,7 @@ void ExcerptRecorder::note_links(const FaultPeriod& fault, Time at) {
 }
 
 void ExcerptRecorder::note_periods(const Occurrence& seen) {
-  for (const FaultPeriod& fault : follow_faults(faults_, seen, *world_)) {
-    if (fault.routed) continue;
+  for (const FaultPeriod& fault : follow_faults(faults_, seen)) {
     const Excerpt::Period::Kind kind = kind_of(fault);
     const std::string name(kind == Excerpt::Period::Kind::slow_disk ? "slow_disk" : fault.name);
     if (fault.node) set_period(kind, fault.node, name, fault.is_open(), seen.at);

@@ -9,6 +9,7 @@
 
 #include "sim/fault/leader_timeline.h"
 #include "sim/output/record/trace_record.h"
+#include "sim/replay/stored_trace.h"
 #include "sim/run/run.h"
 
 namespace ballast {
@@ -64,12 +65,17 @@ class ExcerptRecorder final : public Recorder {
   void see(const Occurrence& seen, const World& world) override;
   void sample(const Sample&) override { note_state(); }
 
+  // Makes both passes over a stored trace.
+  void read(const StoredTrace& trace);
+
   // REQUIRES both passes.
   Excerpt take(RunOutcome outcome);
 
  private:
+  void begin_pass();
   bool matches(const Occurrence& seen) const;
-  void keep(const Occurrence& seen);
+  // Counts an occurrence, and returns whether its record belongs to the excerpt.
+  bool selects(const Occurrence& seen);
   void note_state();
   void note_links(const FaultPeriod& fault, Time at);
   void note_periods(const Occurrence& seen);

@@ -33,7 +33,8 @@ bool changes_clock(const Occurrence& seen, const World& world) {
   return seen.what == OccurrenceKind::clock_set || seen.sentence == condition::FrozenClock::name;
 }
 
-void update_fault_timeline(FaultTimeline& timeline, const Occurrence& seen, const World& world,
+// Without a network, no pair counts as routed.
+void update_fault_timeline(FaultTimeline& timeline, const Occurrence& seen, const Network* network,
                            std::vector<FaultPeriod>& changed) {
   const auto report = [&](const FaultPeriod* period) {
     if (period != nullptr) changed.push_back(*period);
@@ -42,7 +43,7 @@ void update_fault_timeline(FaultTimeline& timeline, const Occurrence& seen, cons
     report(begins ? timeline.begin(fault, seen.at) : timeline.end(fault, seen.at));
   };
   const auto update_routed_pairs = [&](const FaultPeriod& link, bool begins) {
-    const LinkSet pairs = world.network().routed_over(link.links);
+    const LinkSet pairs = network != nullptr ? network->routed_over(link.links) : LinkSet();
     if (!pairs.empty())
       begin_or_end({FaultTarget::link, link.name, {}, pairs, /*routed=*/true}, begins);
   };
@@ -102,7 +103,13 @@ std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence
                                        const World& world) {
   std::vector<FaultPeriod> changed;
   if ((fault_occurrences & mask_of(seen.what)) != 0)
-    update_fault_timeline(timeline, seen, world, changed);
+    update_fault_timeline(timeline, seen, &world.network(), changed);
+  return changed;
+}
+
+std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence& seen) {
+  std::vector<FaultPeriod> changed;
+  update_fault_timeline(timeline, seen, nullptr, changed);
   return changed;
 }
 

@@ -21,6 +21,8 @@ constexpr OccurrenceMask fault_occurrences =
 // order. A fault without a duration does both, and so appears twice.
 std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence& seen,
                                        const World& world);
+// The same without the periods of the pairs whose route leads over a faulty link.
+std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence& seen);
 
 // Describes a resolved fault, as in "crash of n2 at 3.000 s for 500 ms". Names the nodes only if
 // there are at most three.

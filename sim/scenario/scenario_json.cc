@@ -513,8 +513,7 @@ std::string default_name(std::string_view file) {
 
 std::string present_property_name(std::string_view name) {
   // A user's own check may have taken the old name.
-  const std::string_view successor =
-      find_check(name) == nullptr ? new_name(name, check_names()) : "";
+  const std::string_view successor = "";
   return std::string(successor.empty() ? name : successor);
 }
 

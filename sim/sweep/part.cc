@@ -7,6 +7,7 @@
 #include "sim/base/read.h"
 #include "sim/base/wide.h"
 #include "sim/measure/metric.h"
+#include "sim/output/files/version.h"
 #include "sim/scenario/json.h"
 
 namespace ballast {
@@ -35,6 +36,18 @@ std::string plan_json(const SweepPlan& plan) { return utf8(to_json(plan)); }
 
 std::string part_json(const SweepPart& part) { return utf8(to_json(part)) + "\n"; }
 
+std::string refusal_of_other_version(const std::string& text) {
+  Problems ignored;
+  const Value part = parse_json(text, "", ignored).value_or(Value{});
+  const Value* const plan = part.find("plan");
+  const Value* const tool = plan == nullptr ? nullptr : plan->find("tool");
+  if (tool == nullptr || tool->text == tool_version()) return {};
+  return formatted(
+      "made by {}, and only that version can merge or resume it; this is {}, which "
+      "can still replay its failures",
+      visible(tool->text), tool_version());
+}
+
 std::optional<SweepPart> read_part(const std::string& text, const std::string& name,
                                    Problems& problems) {
   const std::size_t earlier_problems = problems.count();
@@ -47,7 +60,7 @@ std::optional<SweepPart> read_part(const std::string& text, const std::string& n
     problems.add(ErrorCode::syntax, value->at, "not a part of a sweep: " + std::move(why));
     return std::nullopt;
   };
-  if (part.format != SweepPart::current_format) return refuse("its format is unknown");
+  if (part.format != present_formats.sweep) return refuse("its format is unknown");
   if (part.shard.index > part.shard.count) return refuse("there is no such shard");
   if (part.plan.cells.empty() || part.totals.cells.size() != part.plan.cells.size()) {
     return refuse("its cells and its sums do not match");

@@ -10,6 +10,7 @@
 
 #include "sim/base/problems.h"
 #include "sim/replay/corpus.h"
+#include "sim/stored/formats.h"
 #include "sim/sweep/plan.h"
 #include "sim/sweep/totals.h"
 
@@ -21,9 +22,7 @@ BALLAST_ENUM(SweepEnd, running, all_made, at_failure, time_over, interrupted, co
 // The progress and the totals of one shard, as part.json stores them. An unsharded sweep is a
 // single part.
 struct SweepPart {
-  static constexpr std::uint64_t current_format = 4;
-
-  std::uint64_t format = current_format;
+  std::uint64_t format = present_formats.sweep;
   SweepPlan plan;
   Shard shard;
   // A part is complete if all runs are done, or if --fail-fast or --until-covered has ended it.
@@ -54,6 +53,9 @@ constexpr std::string_view part_file = "part.json";
 
 std::string plan_json(const SweepPlan& plan);
 std::string part_json(const SweepPart& part);
+// A part holds the inner state of a sweep, which no upgrade translates. Returns why this version
+// cannot go on with it if another one has written it, and otherwise an empty text.
+std::string refusal_of_other_version(const std::string& text);
 // Reads and validates the output of part_json(). Adds the errors to `problems`.
 std::optional<SweepPart> read_part(const std::string& text, const std::string& name,
                                    Problems& problems);

@@ -1,52 +1,18 @@
-"""An old name gets an error that gives the new one, and every command takes --json."""
-import csv
+"""An old name is an error, and every command takes --json."""
 import json
 
 import pytest
 
 from simulator import ROOT, Case, ballast, refusal, shipped
 
-with open(ROOT / "sim/base/renamed.tsv", encoding="utf-8") as table:
-    RENAMED = list(csv.DictReader(table, delimiter="\t"))
 RAFT = {"duration": "1s", "nodes": {"server": {"count": 3, "algorithm": "raft"}}}
 FILE = "scenarios/quick/raft_leader_crash.json"
 
 
 class OldNames(Case):
-    def test_a_removed_option_is_accepted_only_with_its_former_default(self):
-        for entries, variates, code, said in ((0, False, 0, "s.json"),
-                                              (5, False, 65, "initial_log"),
-                                              (0, True, 65, "control_variates")):
-            server = {"count": 3, "algorithm": "raft", "config": {"initial_log": entries}}
-            (self.folder / "s.json").write_text(json.dumps({
-                "nodes": {"server": server}, "workload": {"arrivals": {"poisson": "50/s"}},
-                "statistics": {"control_variates": variates}}))
-            self.command("validate s.json", code, said)
-
-    def test_an_old_option_is_refused_with_the_new_one(self):
-        for row in RENAMED:
-            if row["old"].startswith("--"):
-                error = refusal(row["where"], "results", row["old"], "x")
-                self.assertEqual(error["suggestion"], row["new"])
-
-    def test_an_old_key_of_an_algorithm_is_refused_with_the_new_one(self):
-        for row in RENAMED:
-            if row["where"] == "config":
-                server = {"count": 3, "algorithm": "raft", "config": {row["old"]: 1000}}
-                (self.folder / "s.json").write_text(json.dumps({"nodes": {"server": server}}))
-                self.command("validate s.json", 65, row["new"])
-
-    def test_an_old_result_may_name_or_except_a_merged_check(self):
-        for old, new in ((row["old"], row["new"]) for row in RENAMED if row["where"] == "checks"):
-            self.assertEqual(self.resolved([old, new]), [new])
-        excepted = ["agreement", {"except": ["consistency"]}]
-        self.play_error(RAFT, "unknown_name", "agreement", check=excepted)
-        self.assertEqual(self.resolved(["stability", *excepted]),
-                         ["integrity", {"except": ["agreement"]}])
-
-    def resolved(self, checks):
-        self.play(RAFT, 0, workload={}, check=[*checks, "linearizable"])
-        return json.loads((self.folder / "out/scenario.resolved.json").read_text())["check"][:-1]
+    def test_a_removed_option_is_refused_also_with_its_former_default(self):
+        server = {"count": 3, "algorithm": "raft", "config": {"initial_log": 0}}
+        self.play_error(RAFT, "unknown_key", "initial_log", nodes={"server": server})
 
     def test_liveness_heals_in_one_way(self):
         for check, code, *values in (

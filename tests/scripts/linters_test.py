@@ -157,7 +157,7 @@ def test_a_moved_file_stays_old(folder):
 
 def test_test_data_may_be_broken():
     write({f"tests/{place}/a.{suffix}": "no code\n"
-           for place in ("stored/0.1.0", "run/bad") for suffix in ("cc", "go")})
+           for place in ("stored/versions/0.1.0", "run/bad") for suffix in ("cc", "go")})
     assert lint("cxx", "go") == (0, set())
 
 

@@ -14,6 +14,7 @@
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/read_file.h"
+#include "sim/stored/formats.h"
 
 namespace ballast {
 namespace {
@@ -64,10 +65,8 @@ class Document {
 };
 
 // The members that repro.json and summary.json share.
-void read_outcome(Document& document, Repro& out) {
-  // A summary has format 2 or 3, which renamed no member that is read here.
-  const std::uint64_t format = document.number("format");
-  if (format < 1 || format > 3) document.refuse("format");
+void read_outcome(Document& document, std::uint64_t format, Repro& out) {
+  if (document.number("format") != format) document.refuse("format");
   out.tool = document.text("tool");
   out.fingerprint = document.hash("fingerprint");
   if (document.has("program_digest")) out.program_digest = document.text("program_digest");
@@ -95,7 +94,7 @@ std::string record_json(const Scenario& scenario, const RunOutcome& outcome,
                         const Describe& describe) {
   std::string out;
   JsonWriter w(out, JsonWriter::Style::indented);
-  w.begin_object().member("format", 1).member("tool", tool_version());
+  w.begin_object().member("format", present_formats.repro).member("tool", tool_version());
   w.member("fingerprint_schema", Fingerprint::schema);
   w.member("verdict", name_of(outcome.verdict));
   describe(w);
@@ -172,18 +171,18 @@ std::optional<Scenario> read_recorded(Value scenario, const std::string& file, P
 
 std::optional<Repro> read_repro(const NamedText& repro, Problems& problems,
                                 const ProgramChoices& choices) {
-  const std::optional<Value> value = parse_json(repro.text, repro.name, problems);
-  if (!value || !problems.empty()) return std::nullopt;
-  return read_repro(*value, repro.name, problems, choices);
+  const std::optional<StoredDocument> stored = parse_stored(repro.text, repro.name, problems);
+  if (!stored || !problems.empty()) return std::nullopt;
+  return read_repro(*stored, repro.name, problems, choices);
 }
 
-std::optional<Repro> read_repro(const Value& repro, const std::string& file, Problems& problems,
-                                const ProgramChoices& choices) {
-  Document document(repro, problems);
+std::optional<Repro> read_repro(const StoredDocument& repro, const std::string& file,
+                                Problems& problems, const ProgramChoices& choices) {
+  Document document(repro.value, problems);
   Repro out;
-  read_outcome(document, out);
+  out.replacements = repro.replacements;
+  read_outcome(document, present_formats.repro, out);
   out.property = document.text("property");
-  out.property = present_property_name(out.property);
   if (document.has("code")) out.code = document.text("code");
   if (document.has("promise")) out.promise = document.text("promise");
   if (document.has("sentence")) out.sentence = document.text("sentence");
@@ -193,24 +192,26 @@ std::optional<Repro> read_repro(const Value& repro, const std::string& file, Pro
   out.schema = document.number("fingerprint_schema");
   const Value* inner = document.member("scenario", Value::Kind::object);
   if (!document.good()) return std::nullopt;
-  return with_scenario(std::move(out), *inner, repro, file, problems, choices);
+  return with_scenario(std::move(out), *inner, repro.value, file, problems, choices);
 }
 
 std::optional<Repro> read_result(const NamedText& scenario, const NamedText& summary,
                                  Problems& problems, const ProgramChoices& choices) {
-  const std::optional<Value> resolved = parse_json(scenario.text, scenario.name, problems);
-  const std::optional<Value> came_of_it = parse_json(summary.text, summary.name, problems);
+  const auto resolved = parse_stored(scenario.text, scenario.name, problems);
+  const auto came_of_it = parse_stored(summary.text, summary.name, problems);
   if (!resolved || !came_of_it || !problems.empty()) return std::nullopt;
-  Document document(*came_of_it, problems);
+  Document document(came_of_it->value, problems);
   Repro out;
-  read_outcome(document, out);
+  out.replacements = resolved->replacements;
+  read_outcome(document, present_formats.run, out);
   const Value* violations = document.member("violations", Value::Kind::array);
   if (!document.good()) return std::nullopt;
   if (!violations->children.empty()) {
     const Value* property = violations->children.front().find("property");
     if (property != nullptr) out.property = property->text;
   }
-  return with_scenario(std::move(out), *resolved, *came_of_it, scenario.name, problems, choices);
+  return with_scenario(std::move(out), resolved->value, came_of_it->value, scenario.name, problems,
+                       choices);
 }
 
 Sources find_sources(const std::string& path) {

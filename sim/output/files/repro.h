@@ -9,6 +9,7 @@
 
 #include "sim/output/files/program_files.h"
 #include "sim/run/run.h"
+#include "sim/stored/upgrade.h"
 
 namespace ballast {
 
@@ -26,13 +27,14 @@ struct Repro {
   PrefixHashes prefixes;
   std::string program_digest = {};  // as recorded; see programs_digest()
   std::string sentence = {};        // of the violation
-  std::string code = {};            // See Violation::code. Older files have none.
+  std::string code = {};            // See Violation::code.
   ProgramFiles program_files = {};
   std::string promise = {};  // See Violation::promise.
   // The time of the violation, and Story::step, which is 0 if no single step shows it, as for a
   // stall. An entry of a corpus has neither.
   std::optional<Time> violated_at = {};
   EventId step = {};
+  std::vector<Note> replacements = {};  // See StoredDocument.
 };
 
 struct Story;
@@ -68,8 +70,8 @@ struct NamedText {
 };
 std::optional<Repro> read_repro(const NamedText& repro, Problems& problems,
                                 const ProgramChoices& choices = {});
-std::optional<Repro> read_repro(const Value& repro, const std::string& file, Problems& problems,
-                                const ProgramChoices& choices = {});
+std::optional<Repro> read_repro(const StoredDocument& repro, const std::string& file,
+                                Problems& problems, const ProgramChoices& choices = {});
 std::optional<Repro> read_result(const NamedText& scenario, const NamedText& summary,
                                  Problems& problems, const ProgramChoices& choices = {});
 // Reads only the scenario of such a file.

@@ -16,6 +16,7 @@
 #include "sim/run/findings/partial_outages.h"
 #include "sim/run/round_trip.h"
 #include "sim/scenario/programs.h"
+#include "sim/stored/formats.h"
 
 namespace ballast {
 namespace {
@@ -268,7 +269,7 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   const Names names(scenario);
   std::string out;
   JsonWriter w(out, JsonWriter::Style::indented);
-  w.begin_object().member("format", 3).member("tool", tool_version());
+  w.begin_object().member("format", present_formats.run).member("tool", tool_version());
   w.member("scenario", std::string_view(scenario.name)).member("seed", scenario.seed);
   w.member("verdict", name_of(outcome.verdict));
   w.member("exit_code", static_cast<std::uint64_t>(outcome.expectation.exit_code));

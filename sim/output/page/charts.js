@@ -138,7 +138,7 @@ function tierStrips({ tierIntervals }, height) {
 // Each of the largest reasons has a chart of the requests that failed for it.
 function failureStrips({ summary, metrics, failureIntervals, story }, height) {
   const shownReasons = story ? 0 : 4;
-  return (summary.failures ?? []).slice(0, shownReasons).map(({ text }) => {
+  return summary.failures.slice(0, shownReasons).map(({ text }) => {
     const counts = new Map(failureIntervals.filter((row) => row.text === text)
       .map((row) => [Number(row.to_ns), Number(row.count)]));
     const failed = (row) => perSecond(counts.get(Number(row.to_ns)) ?? 0, row);

@@ -52,7 +52,7 @@ export function headPanel(view) {
   const { operations, latency_ns: latency } = summary;
   const counts = `${commas(operations.ok)} of ${counted(operations.invoked, "operation")} ok` +
     (operations.open > 0 ? `, ${commas(operations.open)} open at the end` : "") +
-    (latency?.count > 0 && !summary.commands?.length
+    (latency?.count > 0 && !summary.commands.length
       ? `; p50 ${duration(latency.p50)}, p99 ${duration(latency.p99)}` : "");
   const { hasBallots, description } = view.run;
   const finding = (wanted) => summary.findings.find(({ code }) => code === wanted);
@@ -63,7 +63,7 @@ export function headPanel(view) {
     (summary.verdict === "held" && summary.impact ? `Safe, but ${summary.impact.message}`
       : lead?.message ?? (operations.invoked > 0 ? counts
         : `${counted(summary.messages.sent, "message")} sent`));
-  const reason = summary.violations.length === 0 && summary.failures?.[0];
+  const reason = summary.violations.length === 0 && summary.failures[0];
   const why = reason ? ` The largest reason of failures: ${reason.text}.` : "";
   return [about(view.run), element("h1", shortened(`${sentence}.${why}`, 400)),
     story?.explanation && element("details.muted", element("summary", "In detail"),
@@ -85,7 +85,7 @@ function partsTable(title, heading, rows, amount) {
 
 export function findingsPanel({ run, divergence }) {
   if (run.story || divergence) return [];
-  const { findings, failures = [], slowest } = run.summary;
+  const { findings, failures, slowest } = run.summary;
   const items = findings.map(({ message }) => element("li", `${message}.`));
   const rest = items.splice(SHOWN_FINDINGS);
   return [partsTable("Why requests failed", "count", failures, (row) => commas(row.count)),
@@ -215,8 +215,8 @@ function checkList({ run, cursor }) {
 const section = (title, heads, rows) =>
   rows.length > 0 && [element("h2", title), table("rows", heads, rows)];
 
-// Takes the summary of a run or a sweep. That of an older version lacks these lists.
-export const tallyTables = ({ commands = [], assertions = [], known_failures: known = [] }) => [
+// Takes the summary of a run or a sweep.
+export const tallyTables = ({ commands, assertions, known_failures: known }) => [
   section("Test commands", ["command", "runs", "succeeded", "failed"], commands.map((each) =>
     [each.command, ...[each.runs, each.passes, each.failures].map((count) => commas(count))])),
   section("Assertions", ["assertion", "kind", "passes", "failures"], assertions.map((each) =>

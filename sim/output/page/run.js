@@ -287,7 +287,7 @@ export class Run {
   outputOf({ record: start }) {
     const { trace, summary } = this;
     const { operation, value } = trace.fields(start);
-    if (!summary.commands?.some((each) => each.command === operation)) return null;
+    if (!summary.commands.some((each) => each.command === operation)) return null;
     const prefix = `[${operation} ${value}] `;
     return [...trace.select(({ what }) => what === "logged")]
       .filter((record) => trace.node[record] === trace.node[start])

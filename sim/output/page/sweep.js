@@ -23,7 +23,7 @@ function failureList({ failures, runs }) {
 }
 
 // The map of a grid has a row of headings, and then texts. "3/20" counts violated runs.
-function safetyMap({ safe_cells, safety_map = [] }) {
+function safetyMap({ safe_cells, safety_map }) {
   const [heads, ...rows] = safety_map;
   const marked = (text, column) =>
     (/^\d+\/\d+$/.test(text) && column > heads.findIndex((head) => head.endsWith(":"))

@@ -8,6 +8,7 @@
 #include "sim/kernel/world.h"
 #include "sim/output/record/trace_record.h"
 #include "sim/output/text/json_changes.h"
+#include "sim/stored/formats.h"
 
 namespace ballast {
 namespace {
@@ -167,7 +168,7 @@ OccurrenceMask traced_occurrences(TraceLevel level) {
 void TraceSink::begin(const Scenario& scenario, const World& world) {
   states_.resize(world.node_count());
   JsonWriter w(about_);
-  w.begin_object().member("seq", 0).member("what", "trace").member("format", trace_format);
+  w.begin_object().member("seq", 0).member("what", "trace").member("format", present_formats.trace);
   w.member("scenario", std::string_view(scenario.name)).member("seed", scenario.seed);
   w.member("level", name_of(level_));
   w.key("nodes").begin_object();

@@ -17,8 +17,6 @@
 
 namespace ballast {
 
-inline constexpr std::uint64_t trace_format = 8;
-
 // Returns the kinds of occurrences that a trace of this level has.
 OccurrenceMask traced_occurrences(TraceLevel level);
 

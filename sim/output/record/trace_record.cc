@@ -2,6 +2,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/kernel/world.h"
+#include "sim/output/record/field_texts.h"
 #include "sim/output/text/json_text.h"
 #include "sim/scenario/programs.h"
 
@@ -25,53 +26,70 @@ std::string message(const Occurrence& seen, const World& world, const Names& nam
   return message_text(pool.message_name(seen.payload.slot), json, names);
 }
 
-std::string links_text(const LinkSet& links, const World& world) {
-  std::vector<std::string> parts;
-  for (const LinkBlock& block : links.blocks()) {
-    parts.push_back(formatted("from {} to {}", joined(node_names(block.from, world), " "),
-                              joined(node_names(block.to, world), " ")));
-  }
-  return "the links " + first_few(parts, 6);
-}
-
-}  // namespace
-
-std::vector<std::string> node_names(const NodeSet& nodes, const World& world) {
+template <class NameOf>
+std::vector<std::string> short_list(const NodeSet& nodes, const NameOf& name_of) {
   constexpr std::uint32_t longest_list = 16;
   std::vector<std::string> names;
   const auto bounds = nodes.bounds();
   for (std::size_t i = 0; i < bounds.size(); i += 2) {
     if (bounds[i + 1] - bounds[i] > longest_list) {
-      names.push_back(
-          formatted("{}..{}", world.name({bounds[i]}), world.name({bounds[i + 1] - 1})));
+      names.push_back(formatted("{}..{}", name_of({bounds[i]}), name_of({bounds[i + 1] - 1})));
     } else {
       for (std::uint32_t node = bounds[i]; node < bounds[i + 1]; ++node)
-        names.push_back(world.name({node}));
+        names.push_back(name_of({node}));
     }
   }
   return names;
 }
 
+std::string links_text(const LinkSet& links, const Names& names) {
+  const auto side = [&](const NodeSet& nodes) {
+    return joined(short_list(nodes, [&](NodeId node) { return names.of(node); }), " ");
+  };
+  std::vector<std::string> parts;
+  for (const LinkBlock& block : links.blocks())
+    parts.push_back(formatted("from {} to {}", side(block.from), side(block.to)));
+  return "the links " + first_few(parts, 6);
+}
+
+std::string subject_of(const Occurrence& seen, const World& world, const Names& names) {
+  if ((mask_of(seen.what) & with_message) != 0) return message(seen, world, names);
+  if (seen.what == OccurrenceKind::stated) return names.words(*seen.fact);
+  if (seen.what == OccurrenceKind::assertion_failed) return assertion_name(seen);
+  if (seen.what != OccurrenceKind::fired) return {};
+  return std::string(world.process(seen.node).timer_name(seen.timer));
+}
+
+}  // namespace
+
+std::vector<std::string> node_names(const NodeSet& nodes, const World& world) {
+  return short_list(nodes, [&](NodeId node) { return world.name(node); });
+}
+
 std::string occurrence_text(const Occurrence& seen, const World& world, const Names& names) {
+  return occurrence_text(seen, subject_of(seen, world, names), names);
+}
+
+std::string occurrence_text(const Occurrence& seen, const std::string& subject,
+                            const Names& names) {
   const std::string name(name_of(seen.what));
   switch (seen.what) {
     case OccurrenceKind::received:
-      return "received " + message(seen, world, names) + " from " + names.of(seen.peer);
+      return "received " + subject + " from " + names.of(seen.peer);
     case OccurrenceKind::sent:
-      return "sent " + message(seen, world, names) + " to " + names.of(seen.peer);
+      return "sent " + subject + " to " + names.of(seen.peer);
     case OccurrenceKind::dropped:
-      return message(seen, world, names) + " to " + names.of(seen.peer) + " will not arrive (" +
+      return subject + " to " + names.of(seen.peer) + " will not arrive (" +
              std::string(name_of(seen.reason)) + ")";
     case OccurrenceKind::retransmitted:
       return "TCP retransmitted to " + names.of(seen.peer);
-    case OccurrenceKind::fired: {
-      const std::string_view timer = world.process(seen.node).timer_name(seen.timer);
-      return timer == sleep_timer ? "woke from a sleep" : formatted("timer \"{}\" fired", timer);
-    }
+    case OccurrenceKind::fired:
+      return subject == sleep_timer ? "woke from a sleep"
+                                    : formatted("timer \"{}\" fired", subject);
     case OccurrenceKind::logged:
       return formatted("logged: {}", seen.sentence);
     case OccurrenceKind::stated:
-      return names.words(*seen.fact);
+      return subject;
     case OccurrenceKind::persisted:
     case OccurrenceKind::crashed:
       if (seen.is_exit) return "exited";
@@ -79,18 +97,17 @@ std::string occurrence_text(const Occurrence& seen, const World& world, const Na
       return name + ", " + with_commas(seen.records) +
              (seen.what == OccurrenceKind::crashed ? " records lost" : " records");
     case OccurrenceKind::assertion_failed:
-      return "failed the assertion \"" + assertion_name(seen) + "\"";
+      return "failed the assertion \"" + subject + "\"";
     case OccurrenceKind::cut:
     case OccurrenceKind::healed:
-      return formatted("{} {}", name, links_text(*seen.links, world));
+      return formatted("{} {}", name, links_text(*seen.links, names));
     case OccurrenceKind::imposed:
     case OccurrenceKind::lifted:
       if (seen.condition == nullptr) return name + " \"" + std::string(seen.sentence) + "\"";
       return formatted("{} \"{}\" on {}", name, name_of(*seen.condition),
-                       links_text(*seen.links, world));
+                       links_text(*seen.links, names));
     case OccurrenceKind::corrupted:
-      return "a message to " + names.of(seen.peer) + " is damaged on its way, to " +
-             message(seen, world, names);
+      return "a message to " + names.of(seen.peer) + " is damaged on its way, to " + subject;
     case OccurrenceKind::damaged:
       return "record " + with_commas(seen.records) + " of its disk: " + std::string(seen.sentence);
     case OccurrenceKind::refused:
@@ -110,7 +127,7 @@ std::string occurrence_text(const Occurrence& seen, const World& world, const Na
   return name;
 }
 
-TraceRecord TraceRecord::of(const Occurrence& seen, const World& world, JsonWriter::Style style) {
+TraceRecord TraceRecord::of(const Occurrence& seen) {
   TraceRecord record;
   record.what = seen.what;
   record.event = seen.event;
@@ -127,8 +144,13 @@ TraceRecord TraceRecord::of(const Occurrence& seen, const World& world, JsonWrit
   record.replaces_journal = seen.replaces_journal;
   record.is_notable = seen.is_notable;
   if (seen.delivery != nullptr) record.arrivals = seen.delivery->arrivals;
+  if (seen.fact != nullptr) record.fact = *seen.fact;
+  return record;
+}
+
+TraceRecord TraceRecord::of(const Occurrence& seen, const World& world, JsonWriter::Style style) {
+  TraceRecord record = of(seen);
   if (seen.fact != nullptr) {
-    record.fact = *seen.fact;
     if (const UserEvent* event = user_event_of(*seen.fact))
       record.user_event = event->shared_from_this();
     record.name = seen.fact->name();

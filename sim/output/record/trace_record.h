@@ -12,7 +12,9 @@
 namespace ballast {
 
 struct TraceRecord {
-  // Copies the numbers, the name and the fact. Also writes a message as JSON of this style.
+  // Copies the numbers and the fact.
+  static TraceRecord of(const Occurrence& seen);
+  // Also copies the name, and writes a message as JSON of this style.
   static TraceRecord of(const Occurrence& seen, const World& world,
                         JsonWriter::Style style = JsonWriter::Style::compact);
 
@@ -59,5 +61,8 @@ std::vector<std::string> node_names(const NodeSet& nodes, const World& world);
 
 // Describes the parts of an occurrence that enter the fingerprint: "voted for n1 in term 1".
 std::string occurrence_text(const Occurrence& seen, const World& world, const Names& names);
+// The same without a world. `subject` words the occurrence's message or fact, or names its timer or
+// its assertion.
+std::string occurrence_text(const Occurrence& seen, const std::string& subject, const Names& names);
 
 }  // namespace ballast

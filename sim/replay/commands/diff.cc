@@ -5,7 +5,8 @@
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/output.h"
 #include "sim/replay/commands/commands.h"
-#include "sim/replay/divergence.h"
+#include "sim/replay/given_run.h"
+#include "sim/replay/stored_divergence.h"
 
 namespace ballast {
 namespace {
@@ -29,13 +30,55 @@ ResultCell records_cell(const std::vector<TraceRecord>& records, const Names& na
   return list_cell(rows);
 }
 
-Result diff_result(const Arguments& arguments, const Divergence& parted, const Names& of_a,
-                   const Names& of_b) {
-  if (parted.same) return {.headline = "the same run, bit for bit", .data = {{"same", true}}};
+// One of the two runs.
+struct DiffSide {
+  DiffSide(const Arguments& arguments, const char* name)
+      : path(arguments.text(name)), given(path, arguments) {}
+
+  void repeat() {
+    const std::optional<RunOutcome> repeated = given.repeat();
+    repeats = repeated.has_value();
+    if (repeated || given.stored()) {
+      outcome = repeated ? *repeated : given.stored()->outcome();
+    } else {
+      outcome.fingerprint = given.named().repro->fingerprint;
+      outcome.prefixes = given.named().repro->prefixes;
+    }
+  }
+  bool has_stored_trace() const { return given.stored() && given.stored()->trace(); }
+
+  std::string path;
+  GivenRun given;
+  bool repeats = false;
+  RunOutcome outcome;  // If the run does not repeat, this is what was recorded.
+};
+
+constexpr std::size_t context_lines = 3;
+
+// Returns the trace that a run has stored, or else the one that it would store.
+std::optional<StoredTrace> comparable_trace(const DiffSide& side, const DiffSide& other) {
+  if (side.has_stored_trace()) return side.given.stored()->trace();
+  if (!side.repeats || !other.has_stored_trace()) return std::nullopt;
+  return beginning_of_trace(side.given.outline(), other.given.stored()->trace()->level());
+}
+
+std::optional<Divergence> divergence_of_traces(const DiffSide& a, const DiffSide& b) {
+  const std::optional<StoredTrace> of_a = comparable_trace(a, b);
+  const std::optional<StoredTrace> of_b = comparable_trace(b, a);
+  if (!of_a || !of_b) return std::nullopt;
+  return stored_divergence({*of_a, Names(a.given.outline())}, {*of_b, Names(b.given.outline())},
+                           context_lines);
+}
+
+// `where` is followed by the event.
+Result diverging_records(std::string_view where, const Divergence& parted, const DiffSide& a,
+                         const DiffSide& b) {
+  const Names of_a(a.given.outline());
+  const Names of_b(b.given.outline());
   std::string listing = parted.before.empty() ? "" : lines("both", parted.before, of_a);
-  listing += lines("A  " + visible(arguments.text("A")), parted.a, of_a);
-  listing += lines("B  " + visible(arguments.text("B")), parted.b, of_b);
-  return {.headline = "the runs diverge at event " + with_commas(parted.event),
+  listing += lines("A  " + visible(a.path), parted.a, of_a);
+  listing += lines("B  " + visible(b.path), parted.b, of_b);
+  return {.headline = formatted("{} at event {}", where, with_commas(parted.event)),
           .listing = std::move(listing),
           .data = {{"same", false},
                    {"event", parted.event},
@@ -44,34 +87,79 @@ Result diff_result(const Arguments& arguments, const Divergence& parted, const N
                    {"b", records_cell(parted.b, of_b)}}};
 }
 
-// The page of equal runs shows one of them.
-std::string diff_page(const Arguments& arguments, const NamedRun& a, const NamedRun& b,
-                      const Divergence& parted) {
-  const EventId event{std::max<std::uint64_t>(parted.event, 1)};
-  const PageRun of_a = page_run_of(a, arguments.text("A"), parted.same ? EventId{} : event);
-  if (parted.same) return run_page({&of_a}, invocation());
-  const PageRun of_b = page_run_of(b, arguments.text("B"), event);
+// No record shows the difference, so only the hashes of the prefixes locate it.
+Result diverging_fingerprints(const DiffSide& a, const DiffSide& b) {
+  const CommonPrefix common = common_prefix(a.outcome.prefixes, b.outcome.prefixes);
+  return {
+      .headline = formatted("the runs diverge after event {}{}, in something that was not stored",
+                            with_commas(common.same_until),
+                            common.differs_at ? " and by " + with_commas(*common.differs_at) : ""),
+      .data = {{"same", false}, {"event", ResultCell()}, {"diverged_after", common.same_until}}};
+}
+
+struct DiffAnswer {
+  Result result;
+  bool same = false;
+  // If repeats of the runs have given the answer, the diagram of the page shows this event.
+  std::optional<std::uint64_t> event = {};
+};
+
+DiffAnswer compare_sides(const DiffSide& a, const DiffSide& b) {
+  const bool both_repeat = a.repeats && b.repeats;
+  const bool same = a.outcome.fingerprint == b.outcome.fingerprint;
+  if (both_repeat && !same) {
+    const Divergence parted =
+        first_divergence(a.given.outline(), a.outcome, b.given.outline(), b.outcome, context_lines);
+    return {diverging_records("the runs diverge", parted, a, b), false, parted.event};
+  }
+  // A fingerprint leaves out the logs of servers. Two versions may word the same run differently.
+  const bool must_look = !same || (a.has_stored_trace() && b.has_stored_trace() &&
+                                   a.given.stored()->tool() == b.given.stored()->tool());
+  if (const std::optional<Divergence> parted =
+          must_look ? divergence_of_traces(a, b) : std::nullopt)
+    return {diverging_records("the stored traces first differ", *parted, a, b)};
+  if (!same) return {diverging_fingerprints(a, b)};
+  return {{.headline = "the same run, bit for bit", .data = {{"same", true}}},
+          true,
+          both_repeat ? std::optional<std::uint64_t>(0) : std::nullopt};
+}
+
+// The page of equal runs shows one of them. Only repeats give a diagram, so the page of other runs
+// has the listing.
+std::string diff_page(const DiffSide& a, const DiffSide& b, const DiffAnswer& answer) {
+  if (!answer.event) {
+    Result result = answer.result;
+    result.title = formatted("{} and {}", a.path, b.path);
+    ResultTable& table = result.tables.emplace_back();
+    for (std::string_view rest = result.listing; !rest.empty();)
+      table.rows.push_back({{"", "records", take_line(rest)}});
+    return result_page(result);
+  }
+  const EventId event{std::max<std::uint64_t>(*answer.event, 1)};
+  const PageRun of_a = page_run_of(a.given.named(), a.path, answer.same ? EventId{} : event);
+  if (answer.same) return run_page({&of_a}, invocation());
+  const PageRun of_b = page_run_of(b.given.named(), b.path, event);
   return run_page({&of_a, &of_b}, invocation(), event.value);
 }
 
 ExitCode execute_diff(const Arguments& arguments) {
-  constexpr std::uint64_t context_lines = 3;
-  const NamedRun a = find_run(arguments.text("A"), arguments);
-  const NamedRun b = find_run(arguments.text("B"), arguments);
+  DiffSide a(arguments, "A");
+  DiffSide b(arguments, "B");
   OutputFile page{arguments.text("--html"), {}, std::string(report_begins)};
-  std::vector<std::string> inputs;
-  for (const char* name : {"A", "B"}) {
-    inputs.push_back(arguments.text(name));
-    inputs.push_back(arguments.text(name) + "/report.html");
-  }
+  const std::vector<std::string> inputs{a.path, a.path + "/report.html", b.path,
+                                        b.path + "/report.html"};
   if (!page.path.empty()) check_output(page, inputs);
-  const Divergence parted = first_divergence(a.scenario, b.scenario, context_lines);
+  a.repeat();
+  b.repeat();
+  DiffAnswer answer = compare_sides(a, b);
+  for (const DiffSide* side : {&a, &b}) {
+    if (!side->repeats) answer.result.notes.push_back(side->given.note_on_stored());
+  }
   if (!page.path.empty()) {
-    page.text = diff_page(arguments, a, b, parted);
+    page.text = diff_page(a, b, answer);
     write_files({page}, inputs);
   }
-  return show_result(diff_result(arguments, parted, Names(a.scenario), Names(b.scenario)),
-                     arguments, parted.same ? ExitCode::held : ExitCode::violated);
+  return show_result(answer.result, arguments, answer.same ? ExitCode::held : ExitCode::violated);
 }
 
 }  // namespace
@@ -82,6 +170,7 @@ CommandSpec diff_spec() {
           "Examples:\n"
           "  ballast diff results/a/seed-1 results/b/seed-1\n"
           "  ballast diff scenario.json@7 scenario.json@8 --html diff.html\n\n"
+          "Of a result, it compares what was stored, also if the run would be another one today.\n"
           "Exit code 0 if the runs are the same, 1 if they diverge.",
           {{"A", "", "A scenario, FILE@SEED, a repro.json or the directory of a run", Occurs::once},
            {"B", "", "The second run, in any of these forms", Occurs::once},

@@ -33,6 +33,10 @@ std::string sentence(const Repro& expected, const RunOutcome& outcome, const Com
   if (expected.schema != Fingerprint::schema || expected.tool != tool_version()) {
     why += formatted(" (it was written by {}, this is {})", expected.tool, tool_version());
   }
+  if (!expected.replacements.empty()) {
+    return "another run than the recorded one, because a setting has no exact successor" +
+           std::string(compared.same_violation ? ", with the same verdict" : "") + why;
+  }
   if (compared.same_violation && expected.verdict == Verdict::violated) {
     return "same violation, different trace" + (compared.same_program ? "" : ", by " + other) + why;
   }
@@ -108,6 +112,7 @@ Result fix_result(const FixTrial& trial, const Repro& failure, const std::string
   const std::uint64_t seed = trial.scenario.seed;
   Result result{.title = trial.scenario.name,
                 .verdict = verdict,
+                .notes = failure.replacements,
                 .data = {{"fixed", fixed},
                          {"property", failure.property},
                          {"verdict", name_of(verdict)},
@@ -303,6 +308,7 @@ ExitCode show_comparison(const Repro& repro, const RunOutcome& outcome, const st
       result.notes.push_back(
           {"old_trace_format", "trace.jsonl has an older format, so it was not compared"});
   }
+  if (!compared.same_fingerprint) result.notes = repro.replacements;
   add_notes_on_files(repro, outcome, compared, result);
   result.data = comparison_row(repro, outcome, compared, altered);
   // The text has this sentence in its listing, because only a verdict gives a headline a color.

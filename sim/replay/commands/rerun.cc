@@ -3,18 +3,25 @@
 #include "sim/base/text.h"
 #include "sim/command/load.h"
 #include "sim/command/options.h"
-#include "sim/output/files/invocation.h"
+#include "sim/output/files/summary.h"
 
 namespace ballast {
+namespace {
+
+Time end_of_window(const Arguments& arguments, Time from) {
+  const Time until{arguments.duration("--until", {}).value_or(Duration::max()).ns};
+  if (until <= from)
+    reject_value("--until", arguments.text("--until"), "a time after " + to_text(from - Time{}));
+  return until;
+}
+
+}  // namespace
 
 Rerun::Rerun(const Arguments& arguments)
     : from_{arguments.duration("--from", {}).value_or(Duration{}).ns},
-      until_{arguments.duration("--until", {}).value_or(Duration::max()).ns},
-      words_(shell_quoted(arguments.text("RUN"))) {
-  if (until_ <= from_) {
-    reject_value("--until", arguments.text("--until"), "a time after " + to_text(from_ - Time{}));
-  }
-  named_ = find_run(arguments.text("RUN"), arguments, arguments.all("--set"));
+      until_(end_of_window(arguments, from_)),
+      words_(shell_quoted(arguments.text("RUN"))),
+      given_(arguments.text("RUN"), arguments, arguments.all("--set")) {
   for (const std::string option : {"--from", "--until", "--recordings"}) {
     if (arguments.has(option)) words_ += " " + option + " " + shell_quoted(arguments.text(option));
   }
@@ -22,15 +29,24 @@ Rerun::Rerun(const Arguments& arguments)
 }
 
 RunOutcome Rerun::record(Recorder& recorder) {
-  RunOutcome outcome = run(scenario(), demands_of(scenario()), {.recorder = &recorder});
-  if (named_.repro && !compare(*named_.repro, outcome).same_fingerprint) {
-    throw input_error(ErrorCode::diverged,
-                      "the run no longer repeats as it was recorded; " + own_command("replay") +
-                          "shows where it diverges",
-                      ExitCode::diverged);
-  }
-  id_ = outcome.fingerprint + static_cast<std::uint64_t>(from_.ns);
-  return outcome;
+  std::optional<RunOutcome> outcome = given_.repeat(&recorder);
+  if (!outcome) throw given_.why_not_repeated();
+  return outcome_ = std::move(*outcome);
+}
+
+const StoredRun* Rerun::record_or_stored(Recorder& recorder) {
+  std::optional<RunOutcome> outcome = given_.repeat(&recorder);
+  if (!outcome) stored_ = &given_.stored_with_trace();
+  outcome_ = outcome ? std::move(*outcome) : stored_->outcome();
+  return stored_;
+}
+
+std::string Rerun::headline() const {
+  return stored_ != nullptr ? stored_->headline() : run_headline(scenario(), outcome_);
+}
+
+std::vector<Note> Rerun::notes() const {
+  return stored_ != nullptr ? std::vector{given_.note_on_stored()} : std::vector<Note>();
 }
 
 Excerpt Rerun::excerpt(const Arguments& arguments, ExcerptOptions options) {
@@ -38,9 +54,12 @@ Excerpt Rerun::excerpt(const Arguments& arguments, ExcerptOptions options) {
   options.until = until_;
   options.limit = arguments.number("--limit", 1, 1'000'000'000).value_or(options.limit);
   options.keeps_first = arguments.has("--from");
-  ExcerptRecorder recorder(scenario(), options);
-  record(recorder);
-  return recorder.take(record(recorder));
+  ExcerptRecorder recorder(given_.outline(), options);
+  const StoredRun* const stored = record_or_stored(recorder);
+  if (stored == nullptr) return recorder.take(record(recorder));
+  ExcerptRecorder reader(stored->outline(), options);
+  reader.read(*stored->trace());
+  return reader.take(stored->outcome());
 }
 
 }  // namespace ballast

@@ -3,9 +3,10 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
-#include "sim/command/sources.h"
 #include "sim/replay/excerpt.h"
+#include "sim/replay/given_run.h"
 
 namespace ballast {
 
@@ -22,7 +23,8 @@ class Rerun {
   // Reads RUN, --set, --from, --until, --recordings and --program.
   explicit Rerun(const Arguments& arguments);
 
-  const Scenario& scenario() const { return named_.scenario; }
+  const GivenRun& given() const { return given_; }
+  const Scenario& scenario() const { return given_.named().scenario; }
   Time from() const { return from_; }
   Time until() const { return until_; }
   // The arguments that name the same run and window, for a shell.
@@ -30,17 +32,24 @@ class Rerun {
 
   // Runs the scenario, and refuses a result that differs from the recorded one.
   RunOutcome record(Recorder& recorder);
+  // Does the same, but then returns the stored run, and the recorder has seen another one.
+  const StoredRun* record_or_stored(Recorder& recorder);
   // Completes the options with the window and --limit.
   Excerpt excerpt(const Arguments& arguments, ExcerptOptions options);
   // Identifies the run and the window. REQUIRES record().
-  std::uint64_t id() const { return id_; }
+  std::uint64_t id() const { return outcome_.fingerprint + static_cast<std::uint64_t>(from_.ns); }
+  // Returns the run's verdict in words. REQUIRES record().
+  std::string headline() const;
+  // Has a note if the stored run has taken the place of a repeat.
+  std::vector<Note> notes() const;
 
  private:
   Time from_;
   Time until_;
   std::string words_;
-  NamedRun named_;
-  std::uint64_t id_ = 0;
+  GivenRun given_;
+  const StoredRun* stored_ = nullptr;
+  RunOutcome outcome_;
 };
 
 }  // namespace ballast

@@ -177,7 +177,7 @@ std::string paging_command(const Arguments& arguments, const Excerpt& excerpt, b
 }
 
 std::string excerpt_json(const Excerpt& excerpt, const std::string& earlier,
-                         const std::string& later) {
+                         const std::string& later, const std::vector<Note>& notes) {
   std::string text;
   JsonWriter w(text, JsonWriter::Style::indented);
   w.begin_object().member("verdict", name_of(excerpt.outcome.verdict));
@@ -192,6 +192,7 @@ std::string excerpt_json(const Excerpt& excerpt, const std::string& earlier,
   w.end_array();
   if (!earlier.empty()) w.member("earlier", earlier);
   if (!later.empty()) w.member("later", later);
+  if (!notes.empty()) write_json(w.key("notes"), notes);
   w.end_object();
   return text + "\n";
 }
@@ -203,7 +204,7 @@ ExitCode execute_show(const Arguments& arguments) {
   const Painter paint = painter_of(arguments);
   if (arguments.has("--trace")) parse_choice("--trace", arguments.text("--trace"), shown_levels);
   Rerun rerun(arguments);
-  const std::vector<NodeId> nodes = shown_nodes(arguments, rerun.scenario());
+  const std::vector<NodeId> nodes = shown_nodes(arguments, rerun.given().outline());
   const Excerpt excerpt = rerun.excerpt(
       arguments,
       {.occurrences = traced_occurrences(trace_of(arguments)), .nodes = nodes, .limit = 50});
@@ -211,14 +212,15 @@ ExitCode execute_show(const Arguments& arguments) {
   const std::string later = paging_command(arguments, excerpt, true);
   std::string text;
   if (format == Format::json) {
-    text = excerpt_json(excerpt, earlier, later);
+    text = excerpt_json(excerpt, earlier, later, rerun.notes());
   } else {
     text = excerpt.records.empty() ? "The selected part of the run is empty; the run ends at " +
                                          to_text(excerpt.outcome.ended) + ".\n"
                                    : TextDiagram(excerpt, nodes).text(paint);
-    text += verdict_line(rerun.scenario(), excerpt.outcome, paint);
+    text += result_text({.headline = rerun.headline(), .verdict = excerpt.outcome.verdict}, paint);
     for (const Violation& violation : excerpt.outcome.violations)
       text += wrapped(excerpt.names.brief(violation.sentence));
+    text += result_text({.notes = rerun.notes()}, paint);
     if (!earlier.empty()) text += labelled("earlier", earlier);
     if (!later.empty()) text += labelled("later", later);
   }

@@ -66,7 +66,7 @@ std::vector<OutputFile> output_files(const std::string& path_stem, const std::st
            .named_by_user = false},
           {.path = path_stem + ".json",
            .text = files.scenario,
-           .begins = "// Violates ",
+           .begins = std::string(shrunk_begins),
            .named_by_user = path_stem + ".json" == out},
           {.path = path_stem + ".md",
            .text = files.story,

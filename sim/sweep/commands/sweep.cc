@@ -64,6 +64,7 @@ std::optional<SweepCheckpoint> resume_point(const SweepCommand& command, const L
                                             const ResultDirectory& directory) {
   std::optional<SweepCheckpoint> checkpoint =
       find_checkpoint(directory, loaded.plan, command.shard.value_or(Shard{}));
+  if (command.resume && !checkpoint) refuse_checkpoint_of_other_version(directory);
   const std::string saved_runs = checkpoint ? with_commas(checkpoint->part.rows) + " runs" : "";
   std::string message;
   if (command.resume) {

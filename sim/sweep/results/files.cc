@@ -7,6 +7,7 @@
 #include "sim/output/page/page.h"
 #include "sim/output/record/series.h"
 #include "sim/output/tallies.h"
+#include "sim/stored/formats.h"
 #include "sim/sweep/results/cases.h"
 #include "sim/sweep/results/phrases.h"
 #include "sim/trials/interval.h"
@@ -18,8 +19,6 @@ namespace {
 // cells, because it has several rows for each.
 constexpr std::size_t max_markdown_cells = 500;
 constexpr std::size_t max_markdown_metric_cells = 40;
-
-constexpr std::uint64_t sweep_summary_format = 4;
 
 std::vector<ResultRow> failure_rows(const SweepResult& result) {
   std::vector<ResultRow> rows;
@@ -121,7 +120,7 @@ std::string sweep_json(const SweepResult& result) {
                            {"p50", sum.recoveries.quantile({1, 2})},
                            {"p99", sum.recoveries.quantile({99, 100})},
                            {"max", sum.recoveries.max()}};
-  return row_json({{"format", sweep_summary_format},
+  return row_json({{"format", present_formats.sweep},
                    {"tool", plan.tool},
                    {"seeds", plan.seeds},
                    {"complete", result.part().ended != SweepEnd::interrupted},

@@ -49,6 +49,8 @@ class PartCollector {
     const FileText text = read_file(file, result_file_bytes);
     if (text.status != FileStatus::complete)
       return add_problem(Note("unreadable_part", text.why).with("part", folder));
+    if (const std::string refusal = refusal_of_other_version(text.text); !refusal.empty())
+      return add_problem(part_problem("different_version", folder, refusal));
     Problems problems;
     std::optional<SweepPart> part = read_part(text.text, file, problems);
     if (!part) {
@@ -105,8 +107,7 @@ class PartCollector {
     };
     if (each.part.shard.count != first.part.shard.count)
       differs("different_shard_count", formatted("one of {} shards", each.part.shard.count));
-    if (expected.tool != actual.tool) differs("different_version", "made by " + actual.tool);
-    if (expected.tool == actual.tool && expected.build != actual.build)
+    if (expected.build != actual.build)
       differs("different_build", "made by another build of " + actual.tool);
     if (expected.seeds != actual.seeds) differs("different_seeds", "has the seeds " + actual.seeds);
     if (expected.axis_paths != actual.axis_paths || expected.cells.size() != actual.cells.size()) {
@@ -120,7 +121,6 @@ class PartCollector {
     }
     // Mask the members that were compared above, so that no difference is reported twice.
     SweepPlan rest = actual;
-    rest.tool = expected.tool;
     rest.build = expected.build;
     rest.seeds = expected.seeds;
     rest.axis_paths = expected.axis_paths;

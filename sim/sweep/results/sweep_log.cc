@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <vector>
 
+#include "sim/base/escape.h"
 #include "sim/scenario/json.h"
 
 namespace ballast {
@@ -14,13 +15,21 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view rows_file = "runs.csv";
 
-// The part in a folder, if there is one.
+// The text of the part in a folder; empty if there is none.
+std::string part_text_in(const std::string& folder) {
+  if (!link_error_inside(folder).empty()) return {};
+  return read_file(folder + "/" + std::string(part_file), result_file_bytes).text;
+}
+
 std::optional<SweepPart> part_in(const std::string& folder) {
-  if (!link_error_inside(folder).empty()) return std::nullopt;
-  const FileText text = read_file(folder + "/" + std::string(part_file), result_file_bytes);
-  if (text.status != FileStatus::complete) return std::nullopt;
   Problems ignored;
-  return read_part(text.text, folder, ignored);
+  return read_part(part_text_in(folder), folder, ignored);
+}
+
+std::vector<std::string> folders_with_checkpoints(const ResultDirectory& directory) {
+  std::vector<std::string> folders = directory.leftovers();
+  folders.push_back(directory.path());
+  return folders;
 }
 
 // Whether runs.csv holds all rows that the checkpoint counts.
@@ -50,16 +59,25 @@ bool has_checkpointed_rows(const std::string& folder, const SweepPart& part) {
 
 std::optional<SweepCheckpoint> find_checkpoint(const ResultDirectory& directory,
                                                const SweepPlan& plan, const Shard& shard) {
-  std::vector<std::string> folders = directory.leftovers();
-  folders.push_back(directory.path());
   std::optional<SweepCheckpoint> best;
-  for (const std::string& folder : folders) {
+  for (const std::string& folder : folders_with_checkpoints(directory)) {
     std::optional<SweepPart> part = part_in(folder);
     if (!part || !(part->shard == shard) || plan_json(part->plan) != plan_json(plan)) continue;
     if (best && part->rows <= best->part.rows) continue;
     if (has_checkpointed_rows(folder, *part)) best = SweepCheckpoint{std::move(*part), folder};
   }
   return best;
+}
+
+void refuse_checkpoint_of_other_version(const ResultDirectory& directory) {
+  for (const std::string& folder : folders_with_checkpoints(directory)) {
+    const std::string refusal = refusal_of_other_version(part_text_in(folder));
+    if (refusal.empty()) continue;
+    throw input_error(
+        ErrorCode::unsupported,
+        formatted("{}: {}. Sweep without --resume to start over", visible(folder), refusal),
+        ExitCode::invalid_scenario, "ballast sweep");
+  }
 }
 
 void remove_checkpoints(const ResultDirectory& directory, const SweepPlan& plan,

@@ -23,6 +23,9 @@ struct SweepCheckpoint {
 std::optional<SweepCheckpoint> find_checkpoint(const ResultDirectory& directory,
                                                const SweepPlan& plan, const Shard& shard);
 
+// Throws InputError if one of those folders has a part that another version has written.
+void refuse_checkpoint_of_other_version(const ResultDirectory& directory);
+
 // Removes the leftover folders of this sweep and shard, including those of other builds.
 void remove_checkpoints(const ResultDirectory& directory, const SweepPlan& plan,
                         const Shard& shard);

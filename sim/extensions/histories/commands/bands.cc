@@ -3,7 +3,9 @@
 #include <filesystem>
 
 #include "sim/output/text/json_text.h"
-#include "sim/scenario/json.h"
+#include "sim/replay/stored_run.h"
+#include "sim/scenario/read_file.h"
+#include "sim/stored/upgrade.h"
 
 namespace ballast {
 namespace {
@@ -13,7 +15,8 @@ std::optional<Value> tree_of(const std::string& path) {
   const FileText file = read_file(path, result_file_bytes);
   if (file.status != FileStatus::complete) return std::nullopt;
   Problems problems;
-  return parse_json(file.text, path, problems);
+  std::optional<StoredDocument> document = parse_stored(file.text, path, problems);
+  return document ? std::optional(std::move(document->value)) : std::nullopt;
 }
 
 history::Band band_of(const Fault& fault, const Scenario& scenario) {
@@ -39,17 +42,10 @@ std::vector<history::Band> bands_beside(const std::string& history_file) {
   const std::optional<Value> resolved = tree_of((folder / "scenario.resolved.json").string());
   if (!summary || !resolved) return {};
   Problems problems;
-  const Value* nodes = resolved->find("nodes");
   const Value* faults = summary->find("faults");
-  if (nodes == nullptr || faults == nullptr) return {};
-  // Names need only the groups and their sizes. Reading the whole scenario would start its
-  // programs.
+  if (faults == nullptr) return {};
   Reader reader(problems, "result");
-  Scenario sizes;
-  for (const Value& group : nodes->children) {
-    sizes.groups.emplace_back().name = group.key;
-    ObjectReader(group, reader).may_have("count", sizes.groups.back().count);
-  }
+  const Scenario sizes = outline_of(*resolved);
   std::vector<history::Band> bands;
   for (const Value& each : faults->children) {
     const Value* fired = each.find("fired");

@@ -24,13 +24,22 @@ struct Exported {
   std::vector<Note> notes = {};
 };
 
+tracing::TracedRun trace_or_read(Rerun& rerun) {
+  tracing::Tracer tracer(rerun.from(), rerun.until());
+  if (const StoredRun* stored = rerun.record_or_stored(tracer)) {
+    tracer = tracing::Tracer(rerun.from(), rerun.until());
+    tracer.read(*stored->trace(), stored->outline());
+  }
+  return tracer.take();
+}
+
 template <std::string (&format)(const tracing::SpanExport&)>
 Exported export_spans(Rerun& rerun, const Arguments& arguments) {
   const std::optional<Duration> limit = arguments.duration("--slower-than", {});
-  const tracing::TracedRun traced = trace(rerun);
+  const tracing::TracedRun traced = trace_or_read(rerun);
   const std::vector<tracing::Span>& spans = traced.spans;
   const std::size_t only = requested_root(arguments, traced);
-  tracing::SpanExport chosen{rerun.scenario(), spans, {}, {}, rerun.id()};
+  tracing::SpanExport chosen{rerun.given().outline(), spans, {}, {}, rerun.id()};
   chosen.shifts = arguments.has("--correct-clocks") ? tracing::skew_corrections(spans)
                                                     : std::vector<Duration>(spans.size());
   // The root decides for its whole trace.
@@ -47,7 +56,10 @@ Exported export_spans(Rerun& rerun, const Arguments& arguments) {
 
 Exported export_metrics(Rerun& rerun, const Arguments&) {
   OpenMetrics metrics(rerun.from(), rerun.until());
-  rerun.record(metrics);
+  if (const StoredRun* stored = rerun.record_or_stored(metrics)) {
+    metrics = OpenMetrics(rerun.from(), rerun.until());
+    metrics.read(*stored);
+  }
   return {metrics.text(), metrics.samples()};
 }
 
@@ -57,6 +69,21 @@ Exported export_records(Rerun& rerun, const Arguments& arguments) {
   return {to_perfetto(excerpt), excerpt.records.size(), excerpt.beyond_limit};
 }
 
+// Returns the lines of the stored history, which must reach to the end of the window.
+std::string stored_history(const StoredRun& run, Time until) {
+  const StoredHistory history = run.history();
+  if (history.is_cut_short && !history.operations.empty() &&
+      history.operations.back().at <= until) {
+    throw input_error(ErrorCode::no_data,
+                      formatted("the run no longer repeats, and its stored history ends at {}; "
+                                "give an earlier --until",
+                                to_text(history.operations.back().at)));
+  }
+  std::string lines;
+  for (const StoredOperation& each : history.operations) lines += each.line + "\n";
+  return lines;
+}
+
 Exported export_history(Rerun& rerun, const Arguments& arguments) {
   if (arguments.has("--from")) {
     throw UsageError{ErrorCode::conflict,
@@ -64,9 +91,10 @@ Exported export_history(Rerun& rerun, const Arguments& arguments) {
   }
   std::ostringstream history;
   Recording recording({TraceLevel::none}, &history);
-  rerun.record(recording);
+  const StoredRun* const stored = rerun.record_or_stored(recording);
   recording.finish();
-  const std::string text = to_edn(history.str(), rerun.until());
+  const std::string text = to_edn(
+      stored != nullptr ? stored_history(*stored, rerun.until()) : history.str(), rerun.until());
   return {text, static_cast<std::uint64_t>(std::count(text.begin(), text.end(), '\n'))};
 }
 
@@ -122,6 +150,7 @@ ExitCode execute_export(const Arguments& arguments) {
   std::vector<OutputFile> files{{path, {}, std::string(to.prefix)}};
   check_output(files[0], arguments.all("RUN"));
   Exported exported = to.make(rerun, arguments);
+  for (const Note& note : rerun.notes()) exported.notes.push_back(note);
   if (exported.count == 0) {
     show_notes_before_error(exported.notes);
     throw input_error(
@@ -136,7 +165,7 @@ ExitCode execute_export(const Arguments& arguments) {
       loads ? std::string(to.load) + shell_quoted(path) : std::string(to.viewer);
   const std::string verb = loads ? "load" : "open";
   Result result{
-      .title = rerun.scenario().name,
+      .title = rerun.given().outline().name,
       .headline = formatted("wrote {} to {}", counted(exported.count, to.unit), visible(path)),
       .is_headline_verbatim = true,
       .notes = exported.notes,

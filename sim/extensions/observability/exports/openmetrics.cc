@@ -1,9 +1,11 @@
 #include "sim/extensions/observability/exports/openmetrics.h"
 
 #include <algorithm>
+#include <map>
 
 #include "sim/base/text.h"
 #include "sim/output/files/epoch.h"
+#include "sim/output/record/trace.h"
 
 namespace ballast {
 namespace {
@@ -49,39 +51,90 @@ std::string bucket_bound(std::int64_t microseconds) {
 
 void OpenMetrics::begin(const Scenario& scenario, const World& world) {
   world_ = &world;
+  label_nodes(scenario);
+}
+
+void OpenMetrics::see(const Occurrence& seen, const World&) { count(seen); }
+
+void OpenMetrics::line(const HistoryLine& line) {
+  const ClientOperation& op = *line.operation;
+  if (line.invocation) return count_request(op.client, std::nullopt, {});
+  count_request(op.client, op.outcome, op.returned - op.invoked);
+}
+
+void OpenMetrics::read(const StoredRun& run) {
+  label_nodes(run.outline());
+  const StoredTrace& trace = *run.trace();
+  observed_ = traced_occurrences(trace.level());
+  const StoredHistory history = run.history();
+  auto operation = history.operations.begin();
+  std::map<std::uint64_t, Time> invoked_at;  // by process
+  const std::vector<Time> times = run.sample_times();
+  auto next_time = times.begin();
+  // A point comes before the events of its own time. Only the last one comes after them all.
+  const auto covered_until = [&] {
+    return next_time + 1 == times.end() ? Time::max() : *next_time;
+  };
+  const auto take_points_before = [&](Time event) {
+    for (; next_time != times.end() && covered_until() <= event; ++next_time) {
+      for (; operation != history.operations.end() && operation->at < covered_until();
+           ++operation) {
+        if (!operation->outcome) invoked_at[operation->process] = operation->at;
+        count_request(operation->client, operation->outcome,
+                      operation->at - invoked_at[operation->process]);
+      }
+      observes_requests_ = !history.is_cut_short || operation != history.operations.end();
+      take_points(*next_time);
+    }
+  };
+  std::uint64_t records = 0;
+  trace.for_each([&](const StoredRecord& record) {
+    if (record.seq != ++records) observed_ = 0;
+    take_points_before(record.seen.at);
+    count(record.seen);
+  });
+  if (trace.left_out() > 0) observed_ = 0;
+  take_points_before(Time::max());
+}
+
+void OpenMetrics::label_nodes(const Scenario& scenario) {
   servers_ = scenario.server_count();
-  nodes_.resize(world.node_count());
+  nodes_.resize(servers_ + scenario.client_count());
   for (const Group& group : scenario.node_groups()) {
     for (const NodeId id : group.nodes) {
       Node& node = nodes_[id.value - 1];
-      node.labels =
-          metric_label("job", group.name) + "," + metric_label("instance", world.name(id));
+      node.labels = metric_label("job", group.name) + "," +
+                    metric_label("instance", node_id_text(id, servers_));
       node.lines.resize(metric_families.size());
     }
   }
 }
 
-void OpenMetrics::see(const Occurrence& seen, const World&) {
+void OpenMetrics::count(const Occurrence& seen) {
   Node& node = nodes_[seen.node.value - 1];
   ++node.seen[static_cast<std::size_t>(seen.what)];
-  if (seen.what == OccurrenceKind::stated && seen.fact->get_if<Elected>() != nullptr)
-    ++node.elections;
+  if (seen.fact != nullptr && seen.fact->is<Elected>()) ++node.elections;
+  if (seen.what == OccurrenceKind::booted || seen.what == OccurrenceKind::crashed) {
+    node.is_up = seen.what == OccurrenceKind::booted;
+    node.pauses = 0;
+  }
+  if (seen.what == OccurrenceKind::paused) ++node.pauses;
+  if (seen.what == OccurrenceKind::resumed && node.pauses > 0) --node.pauses;
 }
 
-void OpenMetrics::line(const HistoryLine& line) {
-  const ClientOperation& op = *line.operation;
-  Node& node = nodes_[op.client.value - 1];
-  ++(line.invocation ? node.invoked : node.ended[static_cast<std::size_t>(op.outcome)]);
-  if (line.invocation || op.outcome != Completion::ok) return;
-  const Duration latency = op.returned - op.invoked;
+void OpenMetrics::count_request(NodeId client, std::optional<Completion> outcome,
+                                Duration latency) {
+  Node& node = nodes_[client.value - 1];
+  ++(outcome ? node.ended[static_cast<std::size_t>(*outcome)] : node.invoked);
+  if (outcome != Completion::ok) return;
   node.latency_sum = saturating_add(node.latency_sum, latency);
   for (std::size_t i = 0; i < bounds.size(); ++i) node.buckets[i] += latency.ns <= bounds[i] * 1000;
 }
 
-void OpenMetrics::sample(const Sample& sample) {
-  if (sample.to < from_ || sample.to > until_) return;
+void OpenMetrics::take_points(Time at) {
+  if (at < from_ || at > until_) return;
   // Prometheus counts milliseconds, and the last interval of a run may be shorter.
-  timestamp_ms_ = std::max(timestamp_ms_ + 1, unix_nanoseconds(sample.to) / 1'000'000);
+  timestamp_ms_ = std::max(timestamp_ms_ + 1, unix_nanoseconds(at) / 1'000'000);
   for (std::uint32_t id = 1; id <= nodes_.size(); ++id) sample_node({id});
 }
 
@@ -100,19 +153,24 @@ void OpenMetrics::sample_node(NodeId id) {
   const auto total = [&](std::string_view name, std::uint64_t count) {
     put(name, "_total", std::to_string(count));
   };
-  const auto seen = [&](OccurrenceKind what) { return node.seen[static_cast<std::size_t>(what)]; };
+  const auto observes = [&](OccurrenceKind what) { return (observed_ & mask_of(what)) != 0; };
+  const auto total_of = [&](std::string_view name, OccurrenceKind what) {
+    if (observes(what)) total(name, node.seen[static_cast<std::size_t>(what)]);
+  };
   const auto ended = [&](Completion how) { return node.ended[static_cast<std::size_t>(how)]; };
-  put("up", "", world_->is_up(id) && !world_->is_paused(id) ? "1" : "0");
-  put("clock_offset_seconds", "", fixed_point((world_->local_time(id) - world_->now()).ns, 9));
-  total("boots", seen(OccurrenceKind::booted));
-  total("messages_sent", seen(OccurrenceKind::sent));
-  total("messages_received", seen(OccurrenceKind::received));
-  total("messages_dropped", seen(OccurrenceKind::dropped));
+  if (observes(OccurrenceKind::crashed)) put("up", "", node.is_up && node.pauses == 0 ? "1" : "0");
+  if (world_ != nullptr)
+    put("clock_offset_seconds", "", fixed_point((world_->local_time(id) - world_->now()).ns, 9));
+  total_of("boots", OccurrenceKind::booted);
+  total_of("messages_sent", OccurrenceKind::sent);
+  total_of("messages_received", OccurrenceKind::received);
+  total_of("messages_dropped", OccurrenceKind::dropped);
   if (id.value <= servers_) {
-    total("disk_writes", seen(OccurrenceKind::persisted));
-    total("elections", node.elections);
+    total_of("disk_writes", OccurrenceKind::persisted);
+    if (observes(OccurrenceKind::stated)) total("elections", node.elections);
     return;
   }
+  if (!observes_requests_) return;
   total("requests", node.invoked);
   total("requests_failed", ended(Completion::fail));
   total("requests_unknown", ended(Completion::info));

@@ -5,8 +5,6 @@
 #include <utility>
 #include <variant>
 
-#include "sim/scenario/json.h"
-
 namespace ballast::tracing {
 namespace {
 
@@ -28,24 +26,8 @@ void collect_ids(const Value& v, const IsInvoked& is_invoked, std::vector<Reques
   for (const Value& child : v.children) collect_ids(child, is_invoked, found);
 }
 
-// JSON is the only view that all types of messages offer, those of programs too.
-template <class IsInvoked>
-std::vector<RequestId> requests_in(PayloadRef payload, const World& world,
-                                   const IsInvoked& is_invoked) {
-  std::string json;
-  JsonWriter w(json);
-  world.pools()[payload].write_members(payload.slot, w.begin_object());
-  w.end_object();
-  Problems ignored;
-  std::vector<RequestId> found;
-  collect_ids(parse_json(json, "message", ignored).value_or(Value{}), is_invoked, found);
-  return found;
-}
-
-std::string_view error_of(const Occurrence& answer, const World& world) {
-  if (answer.payload.type != Pools::answer_type) return {};
-  const auto& answers = static_cast<const Pool<Answer>&>(world.pools()[answer.payload]);
-  const Outcome outcome = answers[answer.payload.slot].response.outcome;
+std::string_view error_of(const OccurrenceDetails& details) {
+  const Outcome outcome = details.role() == MessageRole::answer ? details.outcome() : Outcome::ok;
   return outcome == Outcome::ok || outcome == Outcome::redirect ? "" : name_of(outcome);
 }
 
@@ -62,13 +44,38 @@ std::size_t Tracer::find(const Index& index, const Key& wanted) {
 
 OccurrenceMask Tracer::wants() const { return all_occurrences | mask_of(OccurrenceKind::held_up); }
 
-void Tracer::begin(const Scenario& scenario, const World& world) {
-  world_ = &world;
-  pauses_.resize(world.node_count() + 1);
+void Tracer::prepare(const Scenario& scenario) {
+  names_ = scenario.node_names();
+  pauses_.resize(scenario.server_count() + scenario.client_count() + 1);
   if (scenario.workload) fan_out_ = scenario.workload->fan_out;
 }
 
+void Tracer::begin(const Scenario& scenario, const World&) { prepare(scenario); }
+
 void Tracer::see(const Occurrence& seen, const World& world) {
+  follow(seen, DetailsOfWorld(seen, world));
+}
+
+// Only a full trace has a record for each step. In others, the first effect of a step stands in.
+void Tracer::read(const StoredTrace& trace, const Scenario& outline) {
+  prepare(outline);
+  const bool lacks_steps = trace.level() != TraceLevel::full || trace.left_out() > 0;
+  trace.for_each([&](const StoredRecord& record) {
+    const Occurrence& seen = record.seen;
+    if (seen.what == OccurrenceKind::stated && seen.fact == nullptr) return;
+    const bool is_effect = seen.what == OccurrenceKind::stated || seen.what == OccurrenceKind::sent;
+    if (lacks_steps && is_effect && seen.at >= from_ && seen.at <= until_ && !run_.full &&
+        !steps_.contains({seen.cause.value})) {
+      Occurrence step = seen;
+      step.event = seen.cause;
+      add_step(step, "step");
+    }
+    follow(seen, DetailsOfRecord(record));
+  });
+}
+
+void Tracer::follow(const Occurrence& seen, const OccurrenceDetails& details) {
+  details_ = &details;
   if (seen.what == OccurrenceKind::stated && seen.fact->get_if<Invoked>() != nullptr)
     ++invocations_;
   track_hindrances(seen);
@@ -83,7 +90,7 @@ void Tracer::see(const Occurrence& seen, const World& world) {
       add_step(seen, "boot");
       return;
     case OccurrenceKind::fired:
-      add_step(seen, "timer " + std::string(world.process(seen.node).timer_name(seen.timer)));
+      add_step(seen, "timer " + std::string(details.name()));
       return;
     case OccurrenceKind::received:
       return received(seen);
@@ -109,7 +116,7 @@ void Tracer::see(const Occurrence& seen, const World& world) {
       if (pause.to != Time::max()) pause = {seen.at, Time::max()};
       return;
     case OccurrenceKind::resumed:
-      if (!world.is_paused(seen.node)) pause.to = seen.at;
+      if (!details.is_paused()) pause.to = seen.at;
       return;
     case OccurrenceKind::lifted:
       if (std::get_if<condition::Clog>(seen.condition) == nullptr) return;
@@ -155,10 +162,9 @@ std::size_t Tracer::open(const Occurrence& seen, std::string_view name, std::siz
   span.parent = parent;
   span.name = name;
   span.node = seen.node;
-  span.start = world_->local_time(seen.node);
+  span.start = details_->local_time();
   span.truth = {seen.at, seen.at, seen.event, {}};
-  contexts_.push_back(
-      {{}, seen.incarnation, world_->machine(seen.node).clock.drift_ppb(), step, step});
+  contexts_.push_back({{}, seen.incarnation, details_->drift_ppb(), step, step});
   return index;
 }
 
@@ -220,7 +226,9 @@ std::size_t Tracer::scope_of(const Occurrence& seen, std::size_t step, RequestId
   const auto is_invoked = [&](const RequestId& id) {
     return handlers_.contains(key(id, id.client));
   };
-  for (const RequestId& named : requests_in(seen.payload, *world_, is_invoked)) {
+  std::vector<RequestId> requests;
+  collect_ids(details_->fields(), is_invoked, requests);
+  for (const RequestId& named : requests) {
     if (named == current) {
       request = current;
       return own;
@@ -239,8 +247,8 @@ std::size_t Tracer::scope_of(const Occurrence& seen, std::size_t step, RequestId
 // Returns the call that a message answers, or none.
 std::size_t Tracer::answered_call(const Occurrence& seen, std::size_t scope,
                                   const RequestId& request) const {
-  if (seen.peer == seen.node || seen.payload.type == Pools::request_type) return none;
-  const bool is_response = seen.payload.type == Pools::answer_type;
+  if (seen.peer == seen.node || details_->role() == MessageRole::request) return none;
+  const bool is_response = details_->role() == MessageRole::answer;
   const std::size_t call = run_.spans[scope].parent;
   if (call != none && run_.spans[call].node == seen.peer && !contexts_[scope].closed &&
       contexts_[call].is_request == is_response &&
@@ -260,25 +268,25 @@ void Tracer::sent(const Occurrence& seen) {
   messages_[{seen.message}] = run_.messages.size();
   TracedMessage& message = run_.messages.emplace_back();
   message.origin = origin(step, scope);
-  message.name = world_->pools()[seen.payload].message_name(seen.payload.slot);
+  message.name = details_->name();
   message.sent = seen.at;
   const Pause& pause = pauses_[seen.node.value];
   message.paused =
       std::max(std::min(pause.to, seen.at) - std::max(pause.from, run_.steps[step].at), Duration{});
   message.due.fill(Time::max());
-  std::copy_n(seen.delivery->at.begin(), seen.delivery->arrivals, message.due.begin());
+  if (seen.delivery != nullptr)
+    std::copy_n(seen.delivery->at.begin(), seen.delivery->arrivals, message.due.begin());
   message.call = answered_call(seen, scope, request);
   message.is_answer = message.call != none;
   if (message.is_answer) {
     run_.spans[message.call].kind = SpanKind::client;
-    if (run_.spans[scope].parent == message.call) close(scope, seen.at, error_of(seen, *world_));
+    if (run_.spans[scope].parent == message.call) close(scope, seen.at, error_of(*details_));
     return;
   }
   const std::size_t call = message.call = open(seen, message.name, scope, step);
-  const bool is_request = seen.payload.type == Pools::request_type;
+  const bool is_request = details_->role() == MessageRole::request;
   // A node that forwards a request expects no answer: the response goes to the client.
-  const bool waits =
-      is_request && (request.client == seen.node || world_->pools().path_of(seen.payload).proxy);
+  const bool waits = is_request && (request.client == seen.node || details_->is_proxied());
   run_.spans[call].kind = waits ? SpanKind::client : SpanKind::producer;
   run_.spans[call].peer = seen.peer;
   contexts_[call].request = request;
@@ -287,8 +295,8 @@ void Tracer::sent(const Occurrence& seen) {
 }
 
 void Tracer::received(const Occurrence& seen) {
-  const std::string name(world_->pools()[seen.payload].message_name(seen.payload.slot));
-  const std::size_t index = add_step(seen, name + " from " + world_->name(seen.peer));
+  const std::string name(details_->name());
+  const std::size_t index = add_step(seen, name + " from " + names_.id(seen.peer));
   TracedStep& step = run_.steps[index];
   step.message = find(messages_, {seen.message});
   if (step.message == none) return;  // from an operator, or from before the trace
@@ -304,7 +312,7 @@ void Tracer::received(const Occurrence& seen) {
     if (contexts_[call].incarnation != seen.incarnation) return;  // the caller has crashed since
     Span& answerer = run_.spans[message.origin.span];
     if (answerer.parent == call && !contexts_[call].closed) answerer.awaited = true;
-    close(call, seen.at, error_of(seen, *world_));
+    close(call, seen.at, error_of(*details_));
     step.scope = run_.spans[call].parent;
     contexts_[step.scope].last_step = index;
     extend(step.scope, seen.at);

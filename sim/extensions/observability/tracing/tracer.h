@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/extensions/observability/tracing/details.h"
 #include "sim/extensions/observability/tracing/spans.h"
 #include "sim/run/run.h"
 
@@ -70,6 +71,8 @@ class Tracer final : public Recorder {
   OccurrenceMask wants() const override;
   void see(const Occurrence& seen, const World& world) override;
   void begin(const Scenario& scenario, const World& world) override;
+  // Takes the place of a run.
+  void read(const StoredTrace& trace, const Scenario& outline);
 
   // Ends the open spans and moves the result out.
   TracedRun take();
@@ -95,6 +98,8 @@ class Tracer final : public Recorder {
   static Key key(const RequestId& request, NodeId node);
   static std::size_t find(const Index& index, const Key& wanted);
 
+  void prepare(const Scenario& scenario);
+  void follow(const Occurrence& seen, const OccurrenceDetails& details);
   std::size_t add_step(const Occurrence& seen, std::string trigger);
   std::size_t open(const Occurrence& seen, std::string_view name, std::size_t parent,
                    std::size_t step);
@@ -113,7 +118,8 @@ class Tracer final : public Recorder {
 
   Time from_;
   Time until_;
-  const World* world_ = nullptr;  // during the run
+  const OccurrenceDetails* details_ = nullptr;  // during follow()
+  NodeNames names_;
   std::uint32_t fan_out_ = 1;
   std::size_t invocations_ = 0;
   TracedRun run_;
