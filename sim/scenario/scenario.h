@@ -323,9 +323,6 @@ struct QuorumLiveness {
                  .at_most(1'000'000)};
 };
 
-// Kept tests may have the former name of a property.
-std::string present_property_name(std::string_view name);
-
 struct StableLeader {
   std::uint32_t min_tenure = 10;
   std::uint32_t timeout_multiple = 50;

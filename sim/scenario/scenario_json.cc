@@ -230,7 +230,7 @@ bool read_detector(const Value& v, Scenario& s, Reader& r) {
 bool read_excepted(const Value& v, CheckSpec& check, Reader& r) {
   if (!v.is(Value::Kind::string)) return r.wrong(v, "the name of a check");
   const std::vector<std::string_view> names = check_names();
-  if (std::ranges::count(names, present_property_name(v.text)) == 0) {
+  if (std::ranges::count(names, v.text) == 0) {
     const bool is_misspelt =
         v.text.find(' ') == std::string::npos && !closest(v.text, names).empty();
     if (is_misspelt || !needs_absent_part(v.text).empty()) return r.unknown(v.at, v.text, names);
@@ -295,7 +295,7 @@ bool read_check(const Value& v, CheckSpec& check, Reader& r) {
   if (named->name == QuorumLiveness::name)
     return read_body(*named, check.quorum_liveness.emplace(), r);
   if (named->name == StableLeader::name) return read_body(*named, check.stable_leader.emplace(), r);
-  const std::string name = present_property_name(named->name);
+  const std::string name(named->name);
   if (std::ranges::count(names, name) == 0) {
     if (!needs_absent_part(named->name).empty())
       return r.unknown(named->name_at, named->name, names);
@@ -322,20 +322,6 @@ bool read_checks(const Value& v, CheckSpec& check, Reader& r) {
     if (!check.excepts(name)) continue;
     good = r.error(ErrorCode::conflict, each.at,
                    "the check " + in_quotes(name) + " is both named and excepted");
-  }
-  // An old result names all checks that it does not except, also those that were merged since. In
-  // any other list, an old name must not turn off the shared check without a word.
-  const bool is_old_result = std::ranges::any_of(
-      v.children, [](const Value& each) { return present_property_name(each.text) != each.text; });
-  for (std::string& name : check.except) {
-    const std::string present = present_property_name(name);
-    if (present != name && !is_old_result)
-      good =
-          r.error(ErrorCode::unknown_name, v.at,
-                  formatted("the check {} is now part of {}", in_quotes(name), in_quotes(present)),
-                  present);
-    name = present;
-    std::erase(*check.safety, name);
   }
   // A list that names only whole-run checks keeps all safety checks.
   if (check.safety->empty()) check.safety.reset();
@@ -377,7 +363,6 @@ bool read_expect(const Value& v, bool nodes_known, Scenario& s, Reader& r) {
   ObjectReader object(v, r);
   object.may_have("verdict", expect.verdict);
   object.may_have("property", expect.property);
-  if (expect.property) expect.property = present_property_name(*expect.property);
   if (expect.property && !is_property(v, *expect.property, r)) object.fail();
   std::vector<Metric> metrics = nodes_known ? nameable_metrics(s) : nameable_metrics(Scenario{});
   for (const Value& member : v.children) {
@@ -510,13 +495,6 @@ std::string default_name(std::string_view file) {
 }
 
 }  // namespace
-
-std::string present_property_name(std::string_view name) {
-  // A user's own check may have taken the old name.
-  const std::string_view successor =
-      find_check(name) == nullptr ? new_name(name, check_names()) : "";
-  return std::string(successor.empty() ? name : successor);
-}
 
 std::optional<Scenario> read_scenario(const Value& value, Problems& problems, std::string_view file,
                                       const Value* earlier_trial) {

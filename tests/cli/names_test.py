@@ -36,18 +36,6 @@ class OldNames(Case):
                 (self.folder / "s.json").write_text(json.dumps({"nodes": {"server": server}}))
                 self.command("validate s.json", 65, row["new"])
 
-    def test_an_old_result_may_name_or_except_a_merged_check(self):
-        for old, new in ((row["old"], row["new"]) for row in RENAMED if row["where"] == "checks"):
-            self.assertEqual(self.resolved([old, new]), [new])
-        excepted = ["agreement", {"except": ["consistency"]}]
-        self.play_error(RAFT, "unknown_name", "agreement", check=excepted)
-        self.assertEqual(self.resolved(["stability", *excepted]),
-                         ["integrity", {"except": ["agreement"]}])
-
-    def resolved(self, checks):
-        self.play(RAFT, 0, workload={}, check=[*checks, "linearizable"])
-        return json.loads((self.folder / "out/scenario.resolved.json").read_text())["check"][:-1]
-
     def test_liveness_heals_in_one_way(self):
         for check, code, *values in (
                 ([{"liveness": {"share": "80%"}}], "invalid_config", "share", '"heal": "all"'),

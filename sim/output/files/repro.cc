@@ -183,7 +183,6 @@ std::optional<Repro> read_repro(const Value& repro, const std::string& file, Pro
   Repro out;
   read_outcome(document, out);
   out.property = document.text("property");
-  out.property = present_property_name(out.property);
   if (document.has("code")) out.code = document.text("code");
   if (document.has("promise")) out.promise = document.text("promise");
   if (document.has("sentence")) out.sentence = document.text("sentence");
