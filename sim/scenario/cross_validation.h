@@ -10,7 +10,6 @@
 
 namespace ballast {
 
-constexpr std::uint32_t max_nodes = 200'000;
 // Some topologies allow fewer nodes, because finding their routes takes quadratic time; see Routes.
 inline std::uint32_t max_nodes_in(const TopologySpec& topology) {
   const bool has_few_hubs = std::holds_alternative<FullMesh>(topology) ||

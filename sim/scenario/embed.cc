@@ -23,11 +23,7 @@ namespace ballast {
 namespace {
 
 Value* member(Value* object, std::string_view key) {
-  if (object == nullptr) return nullptr;
-  for (Value& child : object->children) {
-    if (child.key == key) return &child;
-  }
-  return nullptr;
+  return object == nullptr ? nullptr : object->find(key);
 }
 
 // Puts `content` in the place of `v`.
@@ -57,14 +53,9 @@ void add_to_list(Value& object, const std::string& key, const Element& element) 
   if (member(&object, key) == nullptr)
     object.children.push_back(
         {.kind = Value::Kind::array, .at = object.at, .key = key, .key_at = object.at});
-  std::string json;
-  JsonWriter w(json);
-  write_json(w, element);
-  Problems none;
-  std::optional<Value> value = parse_json(json, key, none);
   Value* list = member(&object, key);
-  if (!value || !list->is(Value::Kind::array)) return;
-  move_to(list->children.emplace_back(std::move(*value)), object.at);
+  if (!list->is(Value::Kind::array)) return;
+  move_to(list->children.emplace_back(json_tree(element)), object.at);
 }
 
 // Whether the list `zone_latency` has an entry for these zones.

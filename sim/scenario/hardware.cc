@@ -15,12 +15,8 @@ constexpr std::string_view hardware_ending = ".json";
 
 // The value of one of the group's options; empty if its algorithm has no such option.
 std::string option_text(const NodeGroup& group, std::string_view name) {
-  std::string json;
-  JsonWriter w(json);
-  group.algorithm->config.write(w, group.config);
-  Problems none;
-  const Value options = parse_json(json, "", none).value_or(Value{});
-  const Value* option = options.find(name);
+  const Value whole = json_tree(group);
+  const Value* option = whole.find("config")->find(name);
   return option == nullptr ? "" : option->text;
 }
 

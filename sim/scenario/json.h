@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "sim/base/describe.h"
 #include "sim/base/problems.h"
 #include "sim/base/value.h"
 #include "sim/scenario/read_file.h"
@@ -26,6 +27,13 @@ std::optional<Value> parse_json(std::string_view text, std::string_view name, Pr
 // The same for a document that people write, which must also keep to the limits of size.
 std::optional<Value> parse_limited_json(std::string_view text, std::string_view name,
                                         Problems& problems);
+
+// The JSON of a value, as a tree.
+template <class T>
+Value json_tree(const T& v) {
+  Problems none;
+  return parse_json(to_json(v), "", none).value_or(Value{});
+}
 
 // Gives a value and all its parts one position.
 void move_to(Value& v, Position at);

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/base/difference.h"
 #include "sim/base/escape.h"
 #include "sim/scenario/cross_validation.h"
+#include "sim/scenario/defaults.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/stores.h"
@@ -12,76 +14,109 @@
 namespace ballast {
 namespace {
 
-Value tree_of(const std::string& json) {
-  Problems none;
-  return parse_json(json, "", none).value_or(Value{});
-}
-template <class T>
-Value tree(const T& v) {
-  return tree_of(to_json(v));
-}
+// --- The defaults that the brief form leaves out -------------------------------------------------
 
-bool same(const Value& a, const Value& b) {
-  return a.kind == b.kind && a.truth == b.truth && a.text == b.text && a.key == b.key &&
-         std::equal(a.children.begin(), a.children.end(), b.children.begin(), b.children.end(),
-                    same);
-}
-
-// The members of an object that differ from those of `usual`, and those that `info` requires.
-Value differing(const Value& v, const Value& usual, const TypeInfo& info = {}) {
-  if (!v.is(Value::Kind::object) || !usual.is(Value::Kind::object)) return v;
-  Value kept = v;
-  std::erase_if(kept.children, [&](const Value& member) {
-    for (const FieldInfo& field : info.fields) {
-      if (field.is_required && field.name == member.key) return false;
-    }
-    const Value* other = usual.find(member.key);
-    return other != nullptr && same(member, *other);
+// Gives the type of a scenario or a group the defaults of `usual`, and requires the keys that the
+// brief form keeps.
+template <class S>
+TypeInfo with_defaults(TypeInfo type, const S& usual) {
+  set_defaults(type, json_tree(usual));
+  S::fields.each([&](const auto& key) {
+    if (key.rules.written != KeyWritten::when_resolved)
+      find_field(type, key.name)->is_required = true;
   });
-  return kept;
+  return type;
 }
 
-void remove(Value& object, std::string_view key) {
-  std::erase_if(object.children, [&](const Value& member) { return member.key == key; });
+// Returns the type of this one group, whose defaults depend on its algorithm and on the scenario.
+TypeInfo format_of(const NodeGroup& group, const Scenario& s) {
+  static const TypeInfo any_group = type_info<NodeGroup>();
+  TypeInfo type = any_group;
+  TypeInfo& of_variants = find_field(find_field(type, "variants")->type.parts[0], "config")->type;
+  of_variants = find_field(type, "config")->type = group.algorithm->config.info();
+  set_defaults(of_variants, *json_tree(group).find("config"));
+  NodeGroup usual;
+  usual.algorithm = group.algorithm;
+  usual.config = s.default_config(group);
+  usual.members = {group.name};
+  usual.cpu = s.cpu;
+  usual.nic = s.nic;
+  usual.disk = s.disk;
+  return with_defaults(std::move(type), usual);
 }
 
-// Shortens a body to the value of its first member, if all others can be omitted and that value is
-// not an object.
-Value brief_body(const Value& whole, const Value& usual, const TypeInfo& info) {
-  Value v = differing(whole, usual, info);
-  if (whole.children.empty()) return v;
-  const Value& first = whole.children.front();
-  const bool alone =
-      v.children.empty() || (v.children.size() == 1 && v.children[0].key == first.key);
-  return alone && !first.is(Value::Kind::object) ? first : v;
+// The number of a message is shown even if it is the first.
+TypeInfo format_of_message() {
+  TypeInfo type = type_info<MessageSpec>();
+  find_field(type, "nth")->is_required = true;
+  return type;
 }
 
-// {"a": 1, "b": [2, 3]} on one line.
-std::string on_one_line(const Value& v) {
-  switch (v.kind) {
-    case Value::Kind::object: {
-      std::string text;
-      for (const Value& member : v.children) {
-        text += (text.empty() ? "" : ", ") + to_json(std::string_view(member.key)) + ": " +
-                on_one_line(member);
-      }
-      return text.empty() ? "{}" : "{ " + text + " }";
-    }
-    case Value::Kind::array: {
-      std::string text;
-      for (const Value& element : v.children) {
-        text += (text.empty() ? "" : ", ") + on_one_line(element);
-      }
-      return "[" + text + "]";
-    }
-    case Value::Kind::null:
-    case Value::Kind::boolean:
-    case Value::Kind::number:
-    case Value::Kind::string:
-      break;
+TypeInfo format_of(const Scenario& s) {
+  Scenario usual;
+  usual.check.safety.emplace();
+  if (s.workload) usual.workload = default_workload(s);
+  TypeInfo type = with_defaults(scenario_info(), usual);
+  find_field(find_field(type, "network")->type, "messages")->type.parts = {format_of_message()};
+  TypeInfo& nodes = find_field(type, "nodes")->type = TypeInfo::of(TypeInfo::Kind::object);
+  for (const NodeGroup& group : s.groups)
+    nodes.fields.push_back(FieldInfo::required(group.name, format_of(group, s), ""));
+  return type;
+}
+
+// The default checks apply only if the file names no safety check.
+CheckSpec checks_to_name(const Scenario& s) {
+  CheckSpec check = s.check;
+  if (check.selects_safety_checks()) return check;
+  check.safety.emplace();
+  const std::optional<Linearizable> usual = usual_linearizable(s);
+  if (usual && !check.linearizable) check.except.emplace_back(Linearizable::name);
+  if (to_json(check.linearizable) == to_json(usual)) check.linearizable.reset();
+  return check;
+}
+
+// The default weights apply only if the file gives none.
+bool has_default_operations(const Scenario& s) {
+  if (s.client_count() == 0 || s.workload->write_once) return false;
+  const NodeGroup& server = *s.serving_groups(s.workload_target()).front();
+  return !is_unstarted(server) &&
+         s.workload->operations.weights() == served_operations(server).weights();
+}
+
+// --- The layout ----------------------------------------------------------------------------------
+
+// Whether the value at this path is one of the long collections, or an object that has one.
+bool has_lines(const Value& v, const std::string& path) {
+  const auto is_here = [&](std::string_view each) {
+    return each == path || (each.starts_with(path + ".") && v.find(each.substr(path.size() + 1)));
+  };
+  return std::ranges::any_of(std::array{"scenario.nodes", "scenario.faults",
+                                        "scenario.network.messages", "scenario.workload.script"},
+                             is_here);
+}
+
+// Puts all other values on one line, as in { "a": 1, "b": [2, 3] }.
+std::string laid_out(const Value& v, const std::string& path, const std::string& indent = "\n") {
+  if (v.children.empty()) return to_json(v);
+  const bool is_list = v.is(Value::Kind::array);
+  std::vector<std::string> items;
+  for (const Value& each : v.children) {
+    items.push_back((is_list ? "" : to_json(each.key) + ": ") +
+                    laid_out(each, path + "." + each.key, indent + "  "));
   }
-  return to_json(v);
+  if (!has_lines(v, path)) return is_list ? "[" + joined(items) + "]" : "{ " + joined(items) + " }";
+  const std::string lines = indent + "  " + joined(items, "," + indent + "  ") + indent;
+  return is_list ? "[" + lines + "]" : "{" + lines + "}";
 }
+
+template <class T>
+std::string brief_json(const T& v, const TypeInfo& type) {
+  Value whole = json_tree(v);
+  shorten(whole, type);
+  return laid_out(whole, type.name);
+}
+
+// --- Names of nodes ------------------------------------------------------------------------------
 
 // Replaces the node numbers of clients by their names, such as "c1".
 void name_clients(Selector& selector, std::uint32_t servers) {
@@ -113,219 +148,12 @@ std::optional<FaultAction> read_back(FaultAction action, Scenario scenario) {
   bool same_groups = true;
   for_each_selector(action, [&](const Selector& each) {
     Selector again;
-    same_groups = same_groups && read(tree(each), again, reader) && again == each;
+    same_groups = same_groups && read(json_tree(each), again, reader) && again == each;
   });
   scenario.faults.assign(1, {});
   scenario.faults[0].action = std::move(action);
   if (!same_groups || !cross_validate(scenario, {}, reader)) return std::nullopt;
   return scenario.faults[0].action;
-}
-
-Value brief_fault(Fault fault, std::uint32_t servers) {
-  for_each_selector(fault.action, [&](Selector& each) { name_clients(each, servers); });
-  Value v = tree(fault);
-  const std::string_view name = name_of(fault.action);
-  for (Value& member : v.children) {
-    if (member.key != name) continue;
-    Value body = brief_body(member, tree(FaultAction::with_defaults(fault.action.index())),
-                            options_info(fault.action));
-    body.key = member.key;
-    member = std::move(body);
-  }
-  return v;
-}
-
-Value brief_operation(const ScriptedOperation& operation) {
-  Value v = tree(operation);
-  Value body = std::visit(
-      [&]<class T>(const T&) { return brief_body(v.children.back(), tree(T{}), type_info<T>()); },
-      operation.action);
-  body.key = v.children.back().key;
-  v.children.back() = std::move(body);
-  if (operation.client == 1) remove(v, "client");
-  return v;
-}
-
-Value brief_message(MessageSpec message, std::uint32_t servers) {
-  name_clients(message.from, servers);
-  name_clients(message.to, servers);
-  Value v = differing(tree(message), tree(MessageSpec{}));
-  if (v.find("nth") == nullptr) {
-    v.children.insert(v.children.begin() + 3, tree(message.nth));
-    v.children[3].key = "nth";
-  }
-  return v;
-}
-
-// Writes a JSON document with one member per line.
-class Page {
- public:
-  explicit Page(const std::vector<std::string>& remarks) {
-    for (const std::string& remark : remarks) text_ += "// " + visible(remark) + "\n";
-    text_ += "{";
-  }
-  void member(std::string_view key, const std::string& json) {
-    text_ += (first_ ? "\n" : ",\n") + indent() + to_json(key) + ": " + json;
-    first_ = false;
-  }
-  template <class T>
-  void member_unless_usual(std::string_view key, const T& v, const T& usual) {
-    const Value whole = tree(v);
-    const Value ordinary = tree(usual);
-    if (!same(whole, ordinary)) member(key, on_one_line(differing(whole, ordinary)));
-  }
-  void open(std::string_view key) {
-    member(key, "{");
-    depth_ += 2;
-    first_ = true;
-  }
-  void close() {
-    depth_ -= 2;
-    text_ += first_ ? "}" : "\n" + indent() + "}";
-    first_ = false;
-  }
-  void list(std::string_view key, const std::vector<Value>& elements) {
-    std::string json = "[";
-    for (std::size_t i = 0; i < elements.size(); ++i) {
-      json += (i == 0 ? "\n" : ",\n") + indent() + "  " + on_one_line(elements[i]);
-    }
-    member(key, json + (elements.empty() ? "]" : "\n" + indent() + "]"));
-  }
-  std::string done() { return text_ + "\n}\n"; }
-
- private:
-  std::string indent() const { return std::string(depth_, ' '); }
-
-  std::string text_;
-  std::size_t depth_ = 2;
-  bool first_ = true;
-};
-
-Value changed_options(const ConfigSpec& spec, const std::any& config, const std::any& usual) {
-  const auto options = [&](const std::any& values) {
-    std::string text;
-    JsonWriter writer(text);
-    spec.write(writer, values);
-    return tree_of(text);
-  };
-  return differing(options(config), options(usual), spec.info());
-}
-
-Value group_tree(const Scenario& s, const NodeGroup& group) {
-  std::string json;
-  JsonWriter w(json);
-  w.begin_object();
-  if (group.count != 1) w.member("count", group.count);
-  write_algorithm(w, group);
-  w.end_object();
-  Value v = tree_of(json);
-  const auto add = [&](std::string_view key, Value part) {
-    part.key = key;
-    v.children.push_back(std::move(part));
-  };
-  Value changed = changed_options(group.algorithm->config, group.config, s.default_config(group));
-  if (!changed.children.empty()) add("config", std::move(changed));
-  Value variants{Value::Kind::array};
-  for (const NodeVariant& variant : group.variants) {
-    const Value own = changed_options(group.algorithm->config, variant.config, group.config);
-    variants.children.push_back(
-        tree_of("{\"nodes\":" + to_json(variant.nodes) + ",\"config\":" + to_json(own) + "}"));
-  }
-  if (!variants.children.empty()) add("variants", std::move(variants));
-  if (group.members != std::vector<std::string>{group.name}) add("members", tree(group.members));
-  if (group.is_spared) add("spared", tree(true));
-  if (group.cpu) add("cpu", differing(tree(*group.cpu), tree(s.cpu)));
-  if (group.nic) add("nic", differing(tree(*group.nic), tree(s.nic)));
-  if (group.disk) add("disk", differing(tree(*group.disk), tree(s.disk)));
-  if (group.clock) add("clock", tree(*group.clock));
-  return v;
-}
-
-void add_network(Page& page, const Scenario& s) {
-  NetworkSpec network = s.network;
-  const std::uint32_t servers = s.server_count();
-  std::vector<Value> messages;
-  for (const MessageSpec& each : network.messages) {
-    messages.push_back(brief_message(each, servers));
-  }
-  network.messages.clear();
-  const Value changed = differing(tree(network), tree(NetworkSpec{}));
-  if (messages.empty()) {
-    if (!changed.children.empty()) page.member("network", on_one_line(changed));
-    return;
-  }
-  page.open("network");
-  for (const Value& member : changed.children) page.member(member.key, on_one_line(member));
-  page.list("messages", messages);
-  page.close();
-}
-
-template <class Spec>
-void add_resource(Page& page, const Spec& spec) {
-  const Value changed = differing(tree(spec), tree(Spec{}));
-  if (!changed.children.empty()) page.member(Spec::name, on_one_line(changed));
-}
-
-void add_workload(Page& page, const Scenario& s) {
-  if (!s.workload) return;
-  Workload usual = s.has_template() ? Workload::for_template() : Workload{};
-  if (!s.all_have(Ability::instant_start))
-    usual.start = Duration::max();  // their default is measured
-  Value changed = differing(tree(*s.workload), tree(usual));
-  if (s.workload->target == s.groups.front().name) remove(changed, "target");
-  if (!s.workload->script) {
-    page.member("workload", on_one_line(changed));
-    return;
-  }
-  for (const std::string_view unused : {"script", "arrivals", "operations", "start", "stop"}) {
-    remove(changed, unused);
-  }
-  page.open("workload");
-  for (const Value& member : changed.children) page.member(member.key, on_one_line(member));
-  std::vector<Value> script;
-  for (const ScriptedOperation& each : *s.workload->script) script.push_back(brief_operation(each));
-  page.list("script", script);
-  page.close();
-}
-
-void add_checks(Page& page, const Scenario& s) {
-  CheckSpec check = s.check;
-  if (!check.selects_safety_checks()) check.safety.reset();
-  const auto usual = usual_linearizable(s);
-  if (!check.safety && usual) {
-    const bool is_usual = check.linearizable && to_json(*check.linearizable) == to_json(*usual);
-    if (!check.linearizable) check.except.emplace_back(Linearizable::name);
-    if (is_usual) check.linearizable.reset();
-  }
-  std::vector<Value> all;
-  if (check.safety) {
-    for (const std::string& name : *check.safety) all.push_back(tree(name));
-  }
-  if (!check.except.empty()) {
-    all.push_back({Value::Kind::object});
-    all.back().children.emplace_back(tree(check.except)).key = "except";
-  }
-  const auto add = [&](const auto& options) {
-    using Options = std::remove_cvref_t<decltype(options)>;
-    Value body = differing(tree(options), tree(Options{}), type_info<Options>());
-    if (body.children.empty()) {
-      all.push_back(tree(std::string(Options::name)));
-      return;
-    }
-    Value named{Value::Kind::object};
-    body.key = Options::name;
-    named.children.push_back(std::move(body));
-    all.push_back(std::move(named));
-  };
-  if (check.linearizable) add(*check.linearizable);
-  if (check.liveness) add(*check.liveness);
-  if (check.quorum_liveness) add(*check.quorum_liveness);
-  if (check.stable_leader) add(*check.stable_leader);
-  for (const EventCheck& each : check.events) std::visit(add, each);
-  if (all.empty()) return;
-  Value list{Value::Kind::array};
-  list.children = std::move(all);
-  page.member("check", on_one_line(list));
 }
 
 }  // namespace
@@ -346,49 +174,12 @@ Scenario with_client_names(Scenario s) {
 }
 
 std::string minimal_json(const Scenario& scenario, const std::vector<std::string>& remarks) {
-  const Scenario s = with_client_names(scenario);
-  const Scenario usual;
-  Page page(remarks);
-  page.member("name", to_json(s.name));
-  page.member_unless_usual("description", s.description, usual.description);
-  page.member_unless_usual("caveats", s.caveats, usual.caveats);
-  page.member("seed", to_json(s.seed));
-  page.member("duration", to_json(s.duration));
-  page.member_unless_usual("until", s.until, usual.until);
-  page.member_unless_usual("ties", s.ties, usual.ties);
-  page.open("nodes");
-  for (const NodeGroup& group : s.groups)
-    page.member(group.name, on_one_line(group_tree(s, group)));
-  page.close();
-  if (const auto& [detector, config] = s.detector; detector != nullptr) {
-    page.open("failure_detector");
-    page.member(detector->name,
-                on_one_line(changed_options(detector->config, config, detector->config.defaults)));
-    page.close();
-  }
-  add_network(page, s);
-  add_resource(page, s.cpu);
-  add_resource(page, s.nic);
-  add_resource(page, s.disk);
-  page.member_unless_usual("clock", s.clock, usual.clock);
-  add_workload(page, s);
-  if (!s.faults.empty()) {
-    std::vector<Value> faults;
-    for (const Fault& each : s.faults) faults.push_back(brief_fault(each, s.server_count()));
-    page.list("faults", faults);
-  }
-  page.member_unless_usual("has_random_faults", s.has_random_faults, usual.has_random_faults);
-  page.member_unless_usual("has_fixed_keys", s.has_fixed_keys, usual.has_fixed_keys);
-  add_checks(page, s);
-  page.member_unless_usual("known_failures", s.known_failures, usual.known_failures);
-  if (s.expect) {
-    page.member("expect", on_one_line(differing(tree(*s.expect), tree(ExpectSpec{}))));
-  }
-  if (s.statistics) {
-    page.member("statistics", on_one_line(differing(tree(*s.statistics), tree(StatisticsSpec{}))));
-  }
-  page.member_unless_usual("budget", s.budget, usual.budget);
-  return page.done();
+  Scenario s = with_client_names(scenario);
+  s.check = checks_to_name(scenario);
+  if (has_default_operations(s)) s.workload->operations = {};
+  std::string text;
+  for (const std::string& remark : remarks) text += "// " + visible(remark) + "\n";
+  return text + brief_json(s, format_of(scenario)) + "\n";
 }
 
 std::vector<Group> telling_groups(const Scenario& scenario) {
@@ -417,14 +208,20 @@ void name_groups(Scenario& scenario) {
   }
 }
 
-std::string brief(const Fault& fault, const Scenario& scenario) {
-  return on_one_line(brief_fault(fault, scenario.server_count()));
+std::string brief(Fault fault, const Scenario& scenario) {
+  static const TypeInfo type = type_info<Fault>();
+  for_each_selector(fault.action,
+                    [&](Selector& each) { name_clients(each, scenario.server_count()); });
+  return brief_json(fault, type);
 }
 std::string brief(const ScriptedOperation& operation) {
-  return on_one_line(brief_operation(operation));
+  static const TypeInfo type = type_info<ScriptedOperation>();
+  return brief_json(operation, type);
 }
-std::string brief(const MessageSpec& message, const Scenario& scenario) {
-  return on_one_line(brief_message(message, scenario.server_count()));
+std::string brief(MessageSpec message, const Scenario& scenario) {
+  name_clients(message.from, scenario.server_count());
+  name_clients(message.to, scenario.server_count());
+  return brief_json(message, format_of_message());
 }
 
 }  // namespace ballast

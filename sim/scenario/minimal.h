@@ -9,7 +9,8 @@
 namespace ballast {
 
 // Omits all defaults, and puts each node group, fault, operation and message on one line. The
-// remarks become comments at the top. The result reproduces the same run.
+// remarks become comments at the top. The result reproduces the same run. It also resolves to the
+// same text, unless it says with "except" what a list of all safety checks leaves out.
 std::string minimal_json(const Scenario& scenario, const std::vector<std::string>& remarks = {});
 
 // For writing only: the selectors call each client by its name, such as "c1".
@@ -23,8 +24,8 @@ FaultAction with_names(FaultAction action, const Scenario& scenario);
 void name_groups(Scenario& scenario);
 
 // One fault, operation or message in that form: {"at": "2s", "crash": 3, "for": "1s"}.
-std::string brief(const Fault& fault, const Scenario& scenario);
+std::string brief(Fault fault, const Scenario& scenario);
 std::string brief(const ScriptedOperation& operation);
-std::string brief(const MessageSpec& message, const Scenario& scenario);
+std::string brief(MessageSpec message, const Scenario& scenario);
 
 }  // namespace ballast

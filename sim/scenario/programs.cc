@@ -89,11 +89,6 @@ void set_member(Value& object, const std::string& key, const std::string& text, 
   object.children.push_back({Value::Kind::string, false, text, {}, at, key, at});
 }
 
-void write_algorithm(JsonWriter& w, const NodeGroup& group) {
-  if (group.program) return programs().write(w, group);
-  w.member("algorithm", group.algorithm->name);
-}
-
 bool is_unstarted(const NodeGroup& group) { return group.program && !group.program->has_answered; }
 
 void take_server(Value& recorded, const Value& present) {

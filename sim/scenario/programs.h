@@ -111,8 +111,6 @@ void take_server(Value& recorded, const Value& present);
 // Replaces or adds a member that holds a string.
 void set_member(Value& object, const std::string& key, const std::string& text, Position at);
 
-// Writes "algorithm", or "program" and the keys that go with it.
-void write_algorithm(JsonWriter& w, const NodeGroup& group);
 // Whether the group runs a program that was not allowed to start.
 bool is_unstarted(const NodeGroup& group);
 // A hash of the files of all programs, in hexadecimal; empty if the scenario has no program.

@@ -167,7 +167,7 @@ const NodeGroup& Scenario::workload_target() const {
   return *std::ranges::find(groups, workload->target, &NodeGroup::name);
 }
 
-bool Scenario::is_pinned(std::string_view path) const {
+bool SweepState::is_pinned(std::string_view path) const {
   const auto contains = [](std::string_view outer, std::string_view inner) {
     return inner.starts_with(outer) && (inner.size() == outer.size() || inner[outer.size()] == '.');
   };
@@ -286,37 +286,6 @@ bool Scenario::is_one_store(const NodeGroup& asked) const {
     const NodeGroup& first = *stores.front();
     return group == &first || (first.has_member(*group) && !first.forwards());
   });
-}
-
-std::string Liveness::problem() const {
-  const Liveness usual;
-  if (within && timeout_multiple != usual.timeout_multiple)
-    return "within and timeout_multiple both give the time limit; keep one";
-  if (heal != Heal::all && share != usual.share) return "share needs \"heal\": \"all\"";
-  if (heal != Heal::core &&
-      (operations != usual.operations || outside_core != usual.outside_core || optional)) {
-    return "operations, outside_core and optional need \"heal\": \"core\"";
-  }
-  return {};
-}
-
-void CheckSpec::drop_later_phases() {
-  liveness.reset();
-  std::erase_if(events, is_eventually);
-}
-
-bool CheckSpec::excepts(std::string_view name) const {
-  return std::find(except.begin(), except.end(), name) != except.end();
-}
-
-bool CheckSpec::has(std::string_view name) const {
-  return !excepts(name) && (!safety || std::ranges::find(*safety, name) != safety->end());
-}
-
-bool CheckSpec::selects_safety_checks() const {
-  return safety && std::any_of(checks().begin(), checks().end(), [&](const CheckInfo& info) {
-           return !excepts(info.name) && std::count(safety->begin(), safety->end(), info.name) == 0;
-         });
 }
 
 bool NodeGroup::states_leader() const {

@@ -20,9 +20,10 @@
 #include "sim/measure/statistics.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/register.h"
-#include "sim/scenario/event_checks.h"
+#include "sim/scenario/checks.h"
+#include "sim/scenario/keys.h"
 #include "sim/scenario/metrics.h"
-#include "sim/scenario/model_option.h"
+#include "sim/scenario/sweep_state.h"
 
 namespace ballast {
 
@@ -223,146 +224,7 @@ struct ExpectSpec {
                    "For a violation: the property that is violated first.")};
 };
 void write_json(JsonWriter& w, const ExpectSpec& expect);
-
-struct Linearizable {
-  ModelOption model = ModelOption::register_;
-  std::uint64_t budget = 2'000'000;
-  bool as_promised = false;
-  // The property of a store that promises a weaker model.
-  static constexpr std::string_view weaker = "promised_consistency";
-  static constexpr std::string_view name = "linearizable";
-  static constexpr std::string_view doc =
-      "Each client operation appears to take effect at one instant between its invocation and its "
-      "return (Herlihy and Wing 1990).";
-  static constexpr auto fields = Fields{
-      field("model", &Linearizable::model, "The type of the object under each key."),
-      field("budget", &Linearizable::budget,
-            "The maximum number of search steps for each key; beyond it the result is unknown.")
-          .at_least(1),
-      field("as_promised", &Linearizable::as_promised,
-            "Judges each store on its own operations, by the model that it promises. Behind a "
-            "balancer that retries, a write may then take effect once for each delivery. This is "
-            "what a scenario gets that does not name the check.")};
-};
-
-// The part of the world that `liveness` heals before it demands answers.
-//   scheduled  nothing: the check begins when the scenario's last fault has ended
-//   core       after the duration, a random quorum and all clients
-//   all        after the duration, everything
-BALLAST_ENUM(Heal, scheduled, core, all);
-
-// Whether nodes outside the healed core may disrupt it.
-//   auto         yes, if all algorithms declare that they tolerate disruptive servers
-//   disruptive   yes, over the links that they still have
-//   cut_off      no
-enum class OutsideCore : std::uint8_t { automatic, disruptive, cut_off };
-constexpr auto enumerators(OutsideCore) {
-  return std::array<std::string_view, 3>{"auto", "disruptive", "cut_off"};
-}
-
-struct Liveness {
-  std::uint32_t timeout_multiple = 50;
-  std::optional<Duration> within = {};
-  Heal heal = Heal::core;
-  Ratio share{1, 2};
-  std::uint32_t operations = 3;
-  OutsideCore outside_core = OutsideCore::automatic;
-  bool optional = false;
-  Duration limit(Duration inactivity_timeout) const {
-    return within ? *within : inactivity_timeout * timeout_multiple;
-  }
-  std::string problem() const;
-  static constexpr std::string_view name = "liveness";
-  static constexpr std::string_view doc =
-      "After the faults, the system works again: new operations succeed within a time limit.";
-  static constexpr auto fields = Fields{
-      field("timeout_multiple", &Liveness::timeout_multiple,
-            "The time limit, in multiples of the algorithm's inactivity timeout, such as Raft's "
-            "longest election timeout.")
-          .at_least(1)
-          .at_most(1'000'000),
-      field("within", &Liveness::within, "The time limit, in place of timeout_multiple.")
-          .at_least(1),
-      field("heal", &Liveness::heal,
-            "scheduled: once the scenario's last fault has ended, some new operation must succeed; "
-            "the run must last that long. "
-            "core: after the duration, a random quorum of the voters and all clients are healed, "
-            "and other nodes keep their faults. Each success "
-            "must follow the last within the limit, which extends up to twenty times while a "
-            "backlog is being processed. "
-            "all: after the duration everything is healed. After a grace period as long as the "
-            "limit, the "
-            "throughput over another such period must reach a share of that of the same run "
-            "without faults, "
-            "which doubles the cost of a run."),
-      field("share", &Liveness::share, "With heal all: the required share of the throughput.")
-          .at_most(1),
-      field("operations", &Liveness::operations,
-            "With heal core: how many operations must be answered.")
-          .at_least(1),
-      field("outside_core", &Liveness::outside_core,
-            "Whether nodes outside the core may disrupt it over their remaining links: yes "
-            "(disruptive), no (cut_off), or only if the algorithms declare that they tolerate "
-            "disruptive servers (auto). Raft without PreVote and CheckQuorum does not."),
-      field("optional", &Liveness::optional,
-            "Whether a run may hold although this check had nothing to decide. A sweep that adds "
-            "the check sets this if the workload or the run ends early.")};
-};
-
-struct QuorumLiveness {
-  std::uint32_t timeout_multiple = 50;
-  static constexpr std::string_view name = "quorum_liveness";
-  static constexpr std::string_view doc =
-      "Liveness during faults: while a quorum of each group's voters is up, and its members "
-      "and some client all reach each other, the time between answered operations stays within a "
-      "limit.";
-  static constexpr auto fields =
-      Fields{field("timeout_multiple", &QuorumLiveness::timeout_multiple,
-                   "The time limit, in inactivity timeouts; see liveness.")
-                 .at_least(1)
-                 .at_most(1'000'000)};
-};
-
-struct StableLeader {
-  std::uint32_t min_tenure = 10;
-  std::uint32_t timeout_multiple = 50;
-  static constexpr std::string_view name = "stable_leader";
-  static constexpr std::string_view doc =
-      "Liveness during faults: while a quorum of each group's voters is up, and its members "
-      "and some client all reach each other, the time without a stable leader stays within a "
-      "limit.";
-  static constexpr auto fields =
-      Fields{field("min_tenure", &StableLeader::min_tenure,
-                   "How long a node must lead the highest term to count as stable, in inactivity "
-                   "timeouts; see liveness.")
-                 .at_least(1)
-                 .at_most(1'000'000),
-             field("timeout_multiple", &StableLeader::timeout_multiple,
-                   "The time limit, in the same unit.")
-                 .at_least(1)
-                 .at_most(1'000'000)};
-};
-
-// The properties to check. The default is every safety check, plus linearizability.
-struct CheckSpec {
-  std::optional<std::vector<std::string>> safety;  // names; default: all
-  // Checks that stay off although they are on by default: {"except": ["log_matching"]}.
-  std::vector<std::string> except;
-  std::optional<Linearizable> linearizable;
-  std::optional<Liveness> liveness;
-  std::optional<QuorumLiveness> quorum_liveness;
-  std::optional<StableLeader> stable_leader;
-  std::vector<EventCheck> events = {};
-  // Removes `liveness` and `eventually`, which go on with a run after its duration.
-  void drop_later_phases();
-  bool heals(Heal heal) const { return liveness && liveness->heal == heal; }
-  bool excepts(std::string_view name) const;
-  // Whether a safety check is on.
-  bool has(std::string_view name) const;
-  // Whether `safety` leaves a check out. Naming every check is the same as naming none.
-  bool selects_safety_checks() const;
-  bool while_faults_stand() const { return quorum_liveness || stable_leader; }
-};
+TypeInfo make_type_info(Type<ExpectSpec>, const Limits&);
 
 // Some nodes of a group whose configuration differs, as during a rollout that went wrong.
 struct NodeVariant {
@@ -383,6 +245,8 @@ struct ProgramInfo {
   std::vector<std::string> versions = {};  // A stop can bring a real server back as one of these.
 };
 
+constexpr std::uint32_t max_nodes = 200'000;
+
 // Nodes that run the same algorithm.
 struct NodeGroup {
   std::string name;
@@ -393,8 +257,8 @@ struct NodeGroup {
   Abilities abilities = built_in_abilities;
   std::any config;
   std::vector<NodeVariant> variants;  // if several name a node, the last one wins
-  std::vector<std::string> members;   // group names; default: this group
-  bool is_spared = false;             // Random faults hit only its links.
+  std::vector<std::string> members;
+  bool is_spared = false;
   std::optional<CpuSpec> cpu;
   std::optional<NicSpec> nic;
   std::optional<DiskSpec> disk;
@@ -422,17 +286,62 @@ struct NodeGroup {
   // Whether the group looks up other groups; see AlgorithmConfig::connect().
   bool connects() const { return algorithm->connects && algorithm->options(config).needs_peers(); }
   std::vector<Callee> callees() const { return algorithm->options(config).callees(); }
+
+  // group_json.cc has these codecs. The keys of a program are those of Programs::fields().
+  struct AlgorithmCodec;
+  struct ConfigCodec;
+  struct VariantsCodec;
+  struct CpuCodec;
+  struct NicCodec;
+  struct DiskCodec;
+  static constexpr auto fields = Fields{
+      format_key("count", &NodeGroup::count, "The number of nodes.",
+                 {.is_read_first = true, .limits = {1, max_nodes}}),
+      format_key<AlgorithmCodec>(
+          "algorithm", &NodeGroup::algorithm,
+          "The algorithm that the nodes run; required without `program` or `server`.",
+          {.written = KeyWritten::always, .is_read_first = true}),
+      format_key<ConfigCodec>(
+          "config", &NodeGroup::config,
+          "The options of the algorithm; `ballast describe algorithm NAME` shows them."),
+      format_key<VariantsCodec>(
+          "variants", &NodeGroup::variants, "Nodes of the group with options of their own.",
+          {.written = KeyWritten::if_set, .example = R"([{"nodes": 1, "config": {}}])"}),
+      format_key("members", &NodeGroup::members,
+                 "The groups that form these nodes' member list; by default their own group.",
+                 {.example = R"(["server"])"}),
+      format_key(
+          "spared", &NodeGroup::is_spared,
+          "Whether random faults spare the processes, disks and clocks of these nodes, as for an "
+          "auditor. Their links still fail, and the scenario's own faults still hit them.",
+          {.written = KeyWritten::if_set}),
+      format_key<CpuCodec>("cpu", &NodeGroup::cpu, "Overrides `cpu` for this group.",
+                           {.written = KeyWritten::if_set, .is_read_first = true}),
+      format_key<NicCodec>("nic", &NodeGroup::nic, "Overrides `nic` for this group.",
+                           {.written = KeyWritten::if_set}),
+      format_key<DiskCodec>("disk", &NodeGroup::disk, "Overrides `disk` for this group.",
+                            {.written = KeyWritten::if_set}),
+      format_key("clock", &NodeGroup::clock, "Overrides `clock` for this group.",
+                 {.written = KeyWritten::if_set})};
 };
+// Reads a member of `nodes`. The scenario gives the defaults of the group's resources.
+bool read_group(const Value& v, const Value& nodes, const Scenario& scenario, NodeGroup& group,
+                Reader& r);
+void write_json(JsonWriter& w, const NodeGroup& group);
+TypeInfo make_type_info(Type<NodeGroup>, const Limits&);
 
 // The failure detector that every server runs beside its algorithm; see protocol/host/sidecar.h.
 struct DetectorSpec {
   const AlgorithmInfo* algorithm = nullptr;  // null for none
   std::any config;
+  bool empty() const { return algorithm == nullptr; }
 };
 
 // --- The scenario --------------------------------------------------------------------------------
 
-struct Scenario {
+// What a scenario's file says.
+struct ScenarioFormat {
+  std::string schema;
   std::string name;
   std::string description;
   std::vector<std::string> caveats;
@@ -442,11 +351,6 @@ struct Scenario {
   std::optional<Duration> until;
   Ties ties = Ties::fifo;
   std::vector<NodeGroup> groups;
-  // The metrics of --metrics and of `expect`. They are not part of the file.
-  std::vector<Metric> asked_metrics;
-  // These are the full paths of the values that --set and --vary have given. A profile of random
-  // faults leaves them as they are, so that the label of a run is true.
-  std::vector<std::string> pinned_paths;
   DetectorSpec detector;
   std::string hardware;  // the name of the preset, if any; resolved_json() writes only its costs
   NetworkSpec network;
@@ -456,17 +360,98 @@ struct Scenario {
   ClockSpec clock;
   std::optional<Workload> workload;
   std::vector<Fault> faults;
-  bool has_random_faults = false;  // a profile has added to `faults`
-  // The profile or the command line has kept the run to the keys of its workload. A recorded run
-  // must say so itself, because `ballast shrink` knows neither of them.
-  bool has_fixed_keys = false;
   CheckSpec check;
-  std::vector<std::string> known_failures;  // Programs go on after the failures with these names.
+  std::vector<std::string> known_failures;
   std::optional<ExpectSpec> expect;
   std::optional<StatisticsSpec> statistics;
   BudgetSpec budget;
+
+  // scenario_json.cc has these codecs.
+  struct NodesCodec;
+  struct DetectorCodec;
+  struct HardwareCodec;
+  struct WorkloadCodec;
+  struct FaultsCodec;
+  struct KnownFailuresCodec;
+  struct ExpectCodec;
+  // These keys say what happens in a run.
+  static constexpr auto run_fields = Fields{
+      format_key("$schema", &ScenarioFormat::schema, "For editors: this schema.",
+                 {.written = KeyWritten::never}),
+      format_key("name", &ScenarioFormat::name,
+                 "The title in reports; by default the name of the file.",
+                 {.written = KeyWritten::always, .rank = 12}),
+      format_key("description", &ScenarioFormat::description, "The purpose of the scenario.",
+                 {.rank = 13}),
+      format_key("caveats", &ScenarioFormat::caveats,
+                 "Known differences from the real system. Each run repeats them as notes.",
+                 {.written = KeyWritten::if_set}),
+      format_key("seed", &ScenarioFormat::seed, "The seed of all random choices.",
+                 {.written = KeyWritten::always, .rank = 8}),
+      format_key("duration", &ScenarioFormat::duration,
+                 "How long the run lasts, in simulated time. If it is left out, a longer recording "
+                 "in the workload is played to its end.",
+                 {.written = KeyWritten::always, .rank = 5, .limits = {.min = 1}}),
+      format_key("until", &ScenarioFormat::until,
+                 "Cuts the run short at this time, as --until does. Such a run is accused of no "
+                 "missed deadline.",
+                 {.written = KeyWritten::if_set, .limits = {.min = 1}}),
+      format_key(
+          "ties", &ScenarioFormat::ties,
+          "The order of events at one instant: as they were scheduled, or shuffled by the seed."),
+      format_key<NodesCodec>("nodes", &ScenarioFormat::groups,
+                             "Groups of nodes by name. Nodes are numbered consecutively, from 1.",
+                             {.rank = 1,
+                              .is_required = true,
+                              .example = R"({"server": {"count": 5, "algorithm": "raft"}})"}),
+      format_key<DetectorCodec>(
+          "failure_detector", &ScenarioFormat::detector,
+          "A failure detector that every server runs beside its algorithm, like Consul's agent. "
+          "Algorithms that watch other nodes then follow its verdicts.",
+          {.written = KeyWritten::if_set}),
+      format_key<HardwareCodec>("hardware", &ScenarioFormat::hardware,
+                                "A measured set-up that gives cpu, nic, disk and the network's "
+                                "latency. Those keys then say what differs. A balancer then has "
+                                "only the `cpu` of its own group. See `ballast list hardware`.",
+                                {.written = KeyWritten::never, .is_read_first = true}),
+      format_key("network", &ScenarioFormat::network, NetworkSpec::doc, {.rank = 2}),
+      format_key("cpu", &ScenarioFormat::cpu, CpuSpec::doc, {.rank = 9, .is_read_first = true}),
+      format_key("nic", &ScenarioFormat::nic, NicSpec::doc, {.rank = 10, .is_read_first = true}),
+      format_key("disk", &ScenarioFormat::disk, DiskSpec::doc, {.rank = 11, .is_read_first = true}),
+      format_key("clock", &ScenarioFormat::clock, ClockSpec::doc),
+      format_key<WorkloadCodec>(
+          "workload", &ScenarioFormat::workload,
+          "The clients and their requests. Without a workload there are no clients.",
+          {.written = KeyWritten::if_set, .rank = 3}),
+      format_key<FaultsCodec>(
+          "faults", &ScenarioFormat::faults, "The fault schedule.",
+          {.rank = 4, .example = R"([{"at": "3s", "crash": "leader", "for": "2s"}])"})};
+  // These say how it is judged.
+  static constexpr auto verdict_fields = Fields{
+      format_key("check", &ScenarioFormat::check,
+                 "The properties to check. If no safety check is named, all of them run. The entry "
+                 "{\"except\": [\"log_matching\"]} turns single checks off.",
+                 {.rank = 6, .example = R"(["agreement", "liveness"])"}),
+      format_key<KnownFailuresCodec>("known_failures", &ScenarioFormat::known_failures,
+                                     "Failures of programs and servers that are only counted, so "
+                                     "that a run goes on: \"assertion: MESSAGE\", \"exit of "
+                                     "COMMAND\" or \"last words: TEXT\". * stands for any text.",
+                                     {.written = KeyWritten::if_set}),
+      format_key<ExpectCodec>("expect", &ScenarioFormat::expect, ExpectSpec::doc,
+                              {.written = KeyWritten::if_set, .rank = 7}),
+      format_key("statistics", &ScenarioFormat::statistics, StatisticsSpec::doc,
+                 {.written = KeyWritten::if_set}),
+      format_key("budget", &ScenarioFormat::budget, BudgetSpec::doc)};
+};
+
+// A validated file, with what the commands know about it.
+struct Scenario : ScenarioFormat, SweepState {
+  // The metrics of --metrics and of `expect`.
+  std::vector<Metric> asked_metrics;
   // These notes were found when the scenario was read; see notes_of().
   std::vector<Note> notes;
+
+  static constexpr auto fields = run_fields + recorded_fields + verdict_fields;
 
   // Defined out of line, so that they are compiled once.
   Scenario();
@@ -491,8 +476,6 @@ struct Scenario {
   const DiskSpec& disk_of(const NodeGroup& group) const { return group.disk ? *group.disk : disk; }
   // The options that the group has if it sets none. REQUIRES an algorithm.
   std::any default_config(const NodeGroup& group) const;
-  // Whether replacing the setting at this full path would change a value of `pinned_paths`.
-  bool is_pinned(std::string_view path) const;
   // The duration, or `until` if that comes first.
   Duration length() const { return until && *until < duration ? *until : duration; }
   // Shortens the run to `end`, and drops the faults and scripted operations that begin later.
@@ -548,6 +531,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
                                       std::string_view file = "scenario",
                                       const Value* earlier_trial = nullptr);
 
+void write_json(JsonWriter& w, const Scenario& scenario);
 // The same scenario with every default written out. Reads back to the same run.
 std::string resolved_json(const Scenario& scenario);
 
@@ -559,8 +543,6 @@ std::vector<OptionRow> scenario_keys();
 std::vector<TypeInfo> fault_infos();
 // The triggers that a fault can use instead of a fixed time.
 std::vector<TypeInfo> trigger_infos();
-// Checks that judge the whole run rather than single facts: linearizable, progress.
-std::vector<TypeInfo> run_check_infos();
 // The distributions of random durations, by name, with their parameters.
 std::vector<TypeInfo> distribution_infos();
 

@@ -15,32 +15,8 @@
 namespace ballast {
 namespace {
 
-// The keys of a scenario. A test compares this list with scenario_info(), which is slow to build.
-constexpr std::array<std::string_view, 25> top_level_keys{"$schema",
-                                                          "name",
-                                                          "description",
-                                                          "caveats",
-                                                          "seed",
-                                                          "duration",
-                                                          "until",
-                                                          "ties",
-                                                          "nodes",
-                                                          "failure_detector",
-                                                          "hardware",
-                                                          "network",
-                                                          "cpu",
-                                                          "nic",
-                                                          "disk",
-                                                          "clock",
-                                                          "workload",
-                                                          "faults",
-                                                          "has_random_faults",
-                                                          "has_fixed_keys",
-                                                          "known_failures",
-                                                          "check",
-                                                          "expect",
-                                                          "statistics",
-                                                          "budget"};
+constexpr auto top_level_keys =
+    Scenario::fields.all([](const auto&... key) { return std::array{key.name...}; });
 
 constexpr std::size_t max_listed_paths = 10;
 

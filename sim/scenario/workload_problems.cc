@@ -5,31 +5,12 @@
 #include <utility>
 
 #include "sim/check/linearizable.h"
+#include "sim/scenario/defaults.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/stores.h"
 
 namespace ballast {
 namespace {
-
-OperationMix usual_operations(const NodeGroup& group) {
-  const auto serves = [&](Operation o) { return group.support(o).served; };
-  OperationMix mix{serves(Operation::read),
-                   serves(Operation::write),
-                   0,
-                   serves(Operation::propose),
-                   serves(Operation::work),
-                   serves(Operation::delete_),
-                   serves(Operation::add),
-                   serves(Operation::enqueue),
-                   serves(Operation::dequeue),
-                   serves(Operation::acquire),
-                   serves(Operation::release),
-                   serves(Operation::append) && !serves(Operation::write)};
-  for (const Operation each : group.algorithm->operations) {
-    if (is_custom(each)) mix.custom[each] = serves(each);
-  }
-  return mix;
-}
 
 class WorkloadValidator {
  public:
@@ -77,7 +58,7 @@ class WorkloadValidator {
   }
 
   void choose_operations(const NodeGroup& group) {
-    const OperationMix usual = usual_operations(group);
+    const OperationMix usual = served_operations(group);
     if (workload_.operations.total() == 0) {
       workload_.operations = workload_.write_once ? OperationMix{.read = 1, .write = 1} : usual;
       if (usual.total() > 0) return;

@@ -3,6 +3,8 @@
 
 #include <array>
 #include <filesystem>
+#include <map>
+#include <set>
 #include <variant>
 
 #include "sim/nemesis/random_faults.h"
@@ -52,18 +54,103 @@ std::string check_round_trip(const Scenario& scenario) {
   return text;
 }
 
-TEST_CASE("minimal form: every shipped scenario reads back" * needs({"paxos"})) {
+std::vector<std::string> shipped_files() {
+  std::set<std::string> files;
   for (const auto& folder : std::filesystem::directory_iterator("scenarios")) {
     // The programs of scenarios/external may not be installed.
     if (!folder.is_directory() || folder.path().filename() == "external") continue;
     for (const auto& entry : std::filesystem::directory_iterator(folder)) {
-      if (entry.path().extension() != ".json") continue;
-      const std::string file = entry.path().lexically_relative("scenarios").string();
-      CAPTURE(file);
-      const Scenario scenario = shipped(file);
-      CHECK(check_round_trip(scenario).size() < resolved_json(scenario).size());
+      if (entry.path().extension() == ".json")
+        files.insert(entry.path().lexically_relative("scenarios").string());
     }
   }
+  return {files.begin(), files.end()};
+}
+
+TEST_CASE("minimal form: every shipped scenario reads back" * needs({"paxos"})) {
+  for (const std::string& file : shipped_files()) {
+    CAPTURE(file);
+    const Scenario scenario = shipped(file);
+    CHECK(check_round_trip(scenario).size() < resolved_json(scenario).size());
+  }
+}
+
+// Appends the members of all objects in the tree.
+void list_members(Value& v, std::vector<Value*>& members) {
+  for (Value& child : v.children) {
+    if (v.is(Value::Kind::object)) members.push_back(&child);
+    list_members(child, members);
+  }
+}
+
+// A variation gives one key the value that it has in another scenario, where it is often the
+// default. So it meets the defaults that depend on other keys from both sides.
+TEST_CASE("minimal form: random variations of the shipped scenarios read back" * needs({"paxos"})) {
+  std::vector<Value> trees;
+  std::map<std::string, std::set<std::string>> values_by_key;
+  for (const std::string& file : shipped_files()) {
+    std::vector<Value*> members;
+    list_members(trees.emplace_back(tree_of(resolved_json(shipped(file)))), members);
+    for (const Value* each : members) values_by_key[each->key].insert(to_json(*each));
+  }
+  Stream random(1, Purpose{}, 0);
+  std::size_t changed_count = 0;
+  for (Value& tree : trees) {
+    const std::string original = to_json(tree);
+    std::optional<Scenario> varied;
+    for (int attempt = 0; attempt < 16; ++attempt) {
+      Value candidate = tree;
+      std::vector<Value*> members;
+      list_members(candidate, members);
+      std::erase_if(members,
+                    [&](const Value* each) { return values_by_key[each->key].size() < 2; });
+      Value& member = *members[random.below(members.size())];
+      const std::set<std::string>& values = values_by_key[member.key];
+      Value other =
+          tree_of(*std::next(values.begin(), static_cast<int>(random.below(values.size()))));
+      other.key = member.key;
+      member = std::move(other);
+      Problems problems;
+      if (std::optional<Scenario> valid = read_scenario(candidate, problems)) {
+        varied = std::move(valid);
+        tree = std::move(candidate);
+      }
+    }
+    if (to_json(tree) == original) continue;
+    ++changed_count;
+    check_round_trip(*varied);
+  }
+  CHECK(changed_count > trees.size() / 2);
+}
+
+TEST_CASE("minimal form: a value stays if it is the plain default, but not the derived one") {
+  const std::string etcd = R"(nodes.server.config={"like": "etcd 3.4"})";
+  const std::string script = R"("script": [{"at": "1s", "read": 0}])";
+  const std::vector<std::vector<std::string>> cases{
+      {etcd, R"(workload={"retry_after": "250ms"})"},
+      {etcd, R"(network.transport=datagram)"},
+      {R"(workload={"arrivals": {"replay": [{"at": "0s"}, {"at": "30s"}]}})", "duration=10s"},
+      {"workload={" + script + R"(, "stop": "2s", "operations": {"read": 7}})"},
+      {R"(cpu={"cores": 4})", R"(nodes.server.cpu={"cores": 1})", "nodes.server.disk={}"},
+      {R"(clock={"drift_ppm": 5})", "nodes.server.clock={}"},
+      {R"(nodes.server.config={"pre_vote": true})",
+       R"(nodes.server.variants=[{"nodes": 1, "config": {"pre_vote": false}}])"},
+      {"workload={}", "expect={}", "statistics={}"}};
+  for (const std::vector<std::string>& settings : cases)
+    check_round_trip(scenario_of(three_nodes, settings));
+}
+
+TEST_CASE("minimal form: defaults are left out at any depth, derived ones too") {
+  const Scenario scenario = scenario_of(
+      three_nodes,
+      {R"(workload={"arrivals": {"poisson": "5/s"}, "operations": {"read": 1, "write": 1},
+                                 "final_reads": {"at": "1s"}, "target": "server"})",
+       R"(check=["linearizable", {"liveness": {"timeout_multiple": 9}}, "stable_leader"])"});
+  CHECK(to_json(tree_of(minimal_json(scenario))) == to_json(tree_of(R"({
+      "name": "three", "seed": 1, "duration": "10s",
+      "nodes": {"server": {"count": 3, "algorithm": "raft"}},
+      "workload": {"arrivals": {"poisson": "5/s"}, "final_reads": {"at": "1s"}},
+      "check": [{"liveness": {"timeout_multiple": 9}}, "stable_leader"]})")));
 }
 
 // A search that runs out of time returns such a scenario.

@@ -1,0 +1,81 @@
+#include "sim/scenario/defaults.h"
+
+#include <algorithm>
+
+#include "sim/scenario/notes.h"
+#include "sim/scenario/offered_load.h"
+#include "sim/scenario/programs.h"
+#include "sim/scenario/stores.h"
+
+namespace ballast {
+namespace {
+
+// Unless the file says otherwise, the workload begins when the real servers are ready.
+bool await_servers(const Value& file, Scenario& s, Reader& r) {
+  const std::optional<Duration> ready = programs().await_servers(s, r);
+  if (!ready || !s.workload || s.workload->script ||
+      file.find("workload")->find("start") != nullptr)
+    return ready.has_value();
+  s.workload->start = *ready;
+  return *ready < s.duration ||
+         r.error(ErrorCode::conflict, file.at,
+                 formatted("the servers are ready only after {}; raise the duration", *ready));
+}
+
+}  // namespace
+
+void derive_early_defaults(const Value& file, Scenario& s) {
+  const auto uses_tcp = [](const NodeGroup& group) { return group.traits().uses_tcp; };
+  if (!s.network.transport && (!s.hardware.empty() || std::ranges::any_of(s.groups, uses_tcp)))
+    s.network.transport = Transport::tcp;
+  if (s.workload && file.find("duration") == nullptr)
+    s.duration = std::max(s.duration, end_of_recording(*s.workload));
+}
+
+bool derive_late_defaults(const Value& file, Scenario& s, const Value* earlier_trial, Reader& r) {
+  const Value* workload = file.find("workload");
+  // A dialect may have turned the retries off already.
+  if (s.workload && s.workload->retry_after && workload->find("retry_after") == nullptr)
+    s.workload->retry_after = default_workload(s).retry_after;
+  if (const std::string problem = apply_load(s); !problem.empty())
+    return r.error(ErrorCode::conflict, workload->key_at, problem);
+  if (!s.check.safety && !s.check.linearizable) s.check.linearizable = usual_linearizable(s);
+  if (earlier_trial != nullptr) programs().recall_trial(s, *earlier_trial);
+  return earlier_trial != nullptr || s.all_have(Ability::instant_start) ||
+         await_servers(file, s, r);
+}
+
+OperationMix served_operations(const NodeGroup& group) {
+  const auto serves = [&](Operation o) { return group.support(o).served; };
+  OperationMix mix{serves(Operation::read),
+                   serves(Operation::write),
+                   0,
+                   serves(Operation::propose),
+                   serves(Operation::work),
+                   serves(Operation::delete_),
+                   serves(Operation::add),
+                   serves(Operation::enqueue),
+                   serves(Operation::dequeue),
+                   serves(Operation::acquire),
+                   serves(Operation::release),
+                   serves(Operation::append) && !serves(Operation::write)};
+  for (const Operation each : group.algorithm->operations) {
+    if (is_custom(each)) mix.custom[each] = serves(each);
+  }
+  return mix;
+}
+
+Workload default_workload(const Scenario& s) {
+  Workload usual = s.has_template() ? Workload::for_template() : Workload{};
+  // The default target of a template is the first group with commands, which may be a later one.
+  if (!s.has_template() || s.groups.size() == 1) usual.target = s.groups.front().name;
+  // The clients do not retry if their requests can reach a product whose own client does not.
+  for (const NodeGroup* group : s.reached_from(s.workload_target())) {
+    if (!group->traits().has_retrying_clients) usual.retry_after.reset();
+  }
+  // No start is the default of real servers, because theirs is measured.
+  if (!s.workload->script && !s.all_have(Ability::instant_start)) usual.start = Duration::max();
+  return usual;
+}
+
+}  // namespace ballast
