@@ -28,13 +28,19 @@ TypeInfo with_defaults(TypeInfo type, const S& usual) {
   return type;
 }
 
+// Returns the type of a group with these options, for itself and for its variants.
+TypeInfo with_options(TypeInfo group, const TypeInfo& options, const Value& of_variants) {
+  find_field(group, "config")->type = options;
+  TypeInfo& variant = find_field(group, "variants")->type.parts[0];
+  set_defaults(find_field(variant, "config")->type = options, of_variants);
+  return group;
+}
+
 // Returns the type of this one group, whose defaults depend on its algorithm and on the scenario.
 TypeInfo format_of(const NodeGroup& group, const Scenario& s) {
-  static const TypeInfo any_group = type_info<NodeGroup>();
-  TypeInfo type = any_group;
-  TypeInfo& of_variants = find_field(find_field(type, "variants")->type.parts[0], "config")->type;
-  of_variants = find_field(type, "config")->type = group.algorithm->config.info();
-  set_defaults(of_variants, *json_tree(group).find("config"));
+  static const TypeInfo any_group = with_options(type_info<NodeGroup>(), {}, {});
+  TypeInfo type =
+      with_options(any_group, group.algorithm->config.info(), *json_tree(group).find("config"));
   NodeGroup usual;
   usual.algorithm = group.algorithm;
   usual.config = s.default_config(group);
@@ -52,15 +58,22 @@ TypeInfo format_of_message() {
   return type;
 }
 
+TypeInfo format_without_groups() {
+  TypeInfo type = scenario_info();
+  find_field(type, "nodes")->type = TypeInfo::of(TypeInfo::Kind::object);
+  find_field(find_field(type, "network")->type, "messages")->type.parts = {format_of_message()};
+  return type;
+}
+
 TypeInfo format_of(const Scenario& s) {
+  static const TypeInfo any_scenario = format_without_groups();
   Scenario usual;
   usual.check.safety.emplace();
   if (s.workload) usual.workload = default_workload(s);
-  TypeInfo type = with_defaults(scenario_info(), usual);
-  find_field(find_field(type, "network")->type, "messages")->type.parts = {format_of_message()};
-  TypeInfo& nodes = find_field(type, "nodes")->type = TypeInfo::of(TypeInfo::Kind::object);
+  TypeInfo type = with_defaults(any_scenario, usual);
   for (const NodeGroup& group : s.groups)
-    nodes.fields.push_back(FieldInfo::required(group.name, format_of(group, s), ""));
+    find_field(type, "nodes")
+        ->type.fields.push_back(FieldInfo::required(group.name, format_of(group, s), ""));
   return type;
 }
 

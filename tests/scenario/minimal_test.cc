@@ -94,11 +94,13 @@ TEST_CASE("minimal form: random variations of the shipped scenarios read back" *
     for (const Value* each : members) values_by_key[each->key].insert(to_json(*each));
   }
   Stream random(1, Purpose{}, 0);
-  std::size_t changed_count = 0;
-  for (Value& tree : trees) {
+  constexpr int rounds = 60;
+  int changed_count = 0;
+  for (int round = 0; round < rounds; ++round) {
+    Value tree = trees[random.below(trees.size())];
     const std::string original = to_json(tree);
     std::optional<Scenario> varied;
-    for (int attempt = 0; attempt < 16; ++attempt) {
+    for (int attempt = 0; attempt < 8; ++attempt) {
       Value candidate = tree;
       std::vector<Value*> members;
       list_members(candidate, members);
@@ -120,7 +122,7 @@ TEST_CASE("minimal form: random variations of the shipped scenarios read back" *
     ++changed_count;
     check_round_trip(*varied);
   }
-  CHECK(changed_count > trees.size() / 2);
+  CHECK(changed_count > rounds / 2);
 }
 
 TEST_CASE("minimal form: a value stays if it is the plain default, but not the derived one") {
