@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <map>
 #include <optional>
 #include <span>
 
@@ -186,76 +187,133 @@ bool is_key_of_programs_only(std::string_view key) {
   return std::ranges::count(fields, key, &FieldInfo::name) > 0;
 }
 
-// Returns the place of "closed" if the document has "closed" or {"closed": ...} here.
-std::vector<FormatPlace> chosen_alternative(const FormatPlace& place) {
-  static const Value no_options{Value::Kind::object};
-  const Value& choice = *place.value;
-  FormatPlace body =
-      step_into(place, choice.children.empty() ? choice.text : choice.children[0].key);
-  if (body.type == nullptr || body.field == nullptr) return {};
-  if (body.value == nullptr) body.value = &no_options;
-  return {body};
-}
-
 // Whether the document gives only the first option of an alternative, as in {"poisson": "50/s"}.
 bool is_shortened(const FormatPlace& place) {
   return place.type != nullptr && is_compound(*place.type) && place.value != nullptr &&
          !place.value->is(Value::Kind::object);
 }
 
-// Returns the places directly below this one, without the elements of lists. A fault has dozens of
-// alternatives, so only one that the document has chosen has places below it.
+bool is_kind_of_fault(std::string_view key) { return std::ranges::count(AnyFault::names, key) > 0; }
+
+bool has_kind_of_fault(const FormatPlace& place) {
+  return place.pattern == "faults[]" && place.value != nullptr &&
+         std::ranges::any_of(place.value->children, is_kind_of_fault, &Value::key);
+}
+
+// Returns the keys of an object, or the names of all alternatives that may stand at this place.
+std::vector<std::string> keys_of(const FormatPlace& place) {
+  std::vector<std::string> keys;
+  for (const FieldInfo& field : place.type->fields) keys.push_back(field.name);
+  if (place.type->kind != Shape::one_of) return keys;
+  for (const TypeInfo& part : place.type->parts) {
+    // The named objects of a variant's `config` belong to different algorithms.
+    if (!part.name.empty() && (place.field == nullptr || part.name != place.field->name)) continue;
+    for (const FieldInfo& field : part.fields) keys.push_back(field.name);
+  }
+  return keys;
+}
+
+// Returns the places directly below this one. That of a list is the element that could be added.
 std::vector<FormatPlace> places_below(const FormatPlace& place) {
+  static const Value no_options{Value::Kind::object};
+  static const Value absent;
+  if (place.type == nullptr) return {};
+  const Value& given = place.value == nullptr ? absent : *place.value;
+  if (place.type->kind == Shape::list)
+    return {step_into(place, formatted("[{}]", given.children.size()))};
+  std::vector<std::string> keys = keys_of(place);
+  for (const Value& member : given.children) {
+    if (place.type->kind == Shape::map && !is_comment_key(member.key)) keys.push_back(member.key);
+  }
+  if (place.pattern == "nodes.NAME" && command_of(given) == nullptr)
+    std::erase_if(keys, is_key_of_programs_only);
   std::vector<FormatPlace> places;
-  const TypeInfo* type = place.type;
-  if (type == nullptr) return places;
-  if (place.value != nullptr && type->kind == Shape::map) {
-    for (const Value& member : place.value->children) {
-      if (!is_comment_key(member.key)) places.push_back(step_into(place, member.key));
-    }
+  for (const std::string& key : keys) {
+    FormatPlace inner = step_into(place, key);
+    if (given.text == key) inner.value = &no_options;  // as in "arrivals": "closed"
+    if (inner.type != nullptr) places.push_back(std::move(inner));
   }
-  if (place.value != nullptr && type->kind == Shape::one_of && !type->parts.empty()) {
-    if (type->parts[0].name.empty()) return chosen_alternative(place);
-    type = &type->parts[0];
-  }
-  const bool is_built_in = place.pattern == "nodes.NAME" && !member_at_place(place, "program") &&
-                           !member_at_place(place, "server");
-  for (const FieldInfo& field : type->fields) {
-    if (is_built_in && is_key_of_programs_only(field.name)) continue;
-    if (FormatPlace inner = step_into(place, field.name); inner.type != nullptr)
-      places.push_back(std::move(inner));
-  }
-  if (is_shortened(place) && !places.empty()) places.front().value = place.value;
+  const bool is_body = !place.type->parts.empty() && place.type->parts[0].name == given.key;
+  if (is_body && is_shortened(place) && !places.empty()) places.front().value = place.value;
   return places;
 }
 
-// Returns the settings in these places, down to a depth, with the shallowest first. The name of a
-// group does not count as a level.
-std::vector<FormatPlace> settings_in(std::vector<FormatPlace> parents, int depth) {
-  std::vector<FormatPlace> settings;
-  for (; depth > 0; --depth) {
-    std::vector<FormatPlace> level;
-    for (std::size_t i = 0; i < parents.size(); ++i) {
-      // The options of a feature that is off, such as workload.inference, are unlikely to be meant.
-      if (parents[i].value == nullptr && parents[i].type->may_be_null) continue;
-      for (FormatPlace& each : places_below(parents[i]))
-        (each.field == nullptr ? parents : level).push_back(std::move(each));
-    }
-    settings.insert(settings.end(), level.begin(), level.end());
-    parents = std::move(level);
-  }
-  return settings;
+// --- The nearest place that has a key ------------------------------------------------------------
+// The distance of a setting is the number of steps in the format's tree from the object with the
+// unknown key to the object with that setting. An alternative stands in the place of its key, so
+// that step is free: "poisson" is as near to the workload as "clients".
+//
+// The way may lead through what the document does not have, such as an alternative that it has not
+// chosen, or a further element of a list. That is a detour, and only the same name counts behind
+// it. Leaving the object is a detour too, because keys are more often put too high than too deep.
+
+constexpr int detour = 2;
+
+// A name that is only similar adds to the distance. Nothing is suggested beyond that of `none`.
+int distance_of(Likeness likeness) {
+  constexpr std::array distances{8, 5, 3, 2, 0};
+  return distances.at(static_cast<std::size_t>(likeness));
 }
 
-// Returns the settings of the whole scenario, and the kinds of a fault that it could add.
-std::vector<FormatPlace> all_settings(const Value& document) {
-  constexpr int depth_of_options = 3;  // nodes.NAME.config.heartbeat
-  std::vector<FormatPlace> settings = settings_in({place_at(document, "")}, depth_of_options);
-  const Value* faults = document.find("faults");
-  const std::size_t next = faults == nullptr ? 0 : faults->children.size();
-  const FormatPlace new_fault = place_at(document, formatted("faults[{}]", next));
-  for (const std::string_view kind : AnyFault::names)
-    settings.push_back(step_into(new_fault, std::string(kind)));
+struct WayToSetting {
+  int distance = 0;
+  Likeness needed = Likeness::synonym;
+  auto operator<=>(const WayToSetting&) const = default;
+};
+using SettingsByWay = std::map<WayToSetting, std::vector<FormatPlace>>;
+
+WayToSetting step_down(WayToSetting way, const FormatPlace& from, const FormatPlace& to) {
+  if (to.pattern == "faults[]") return way;  // Its kinds are the alternatives.
+  if (to.value == nullptr) {
+    // The options of a feature that is off, such as workload.backoff, are least likely to be meant.
+    if (to.type->may_be_null) return {way.distance + 3 * detour, Likeness::same};
+    // A choice without a default is not made, as with the trigger of a fault.
+    const bool is_choice = from.type->kind == Shape::one_of || to.type->kind == Shape::one_of;
+    if (to.field == nullptr || (is_choice && to.field->default_json.empty()))
+      return {way.distance + 1 + detour, Likeness::same};
+  }
+  return {way.distance + (to.type->kind == Shape::one_of ? 0 : 1), way.needed};
+}
+
+// Adds the settings below `parent`, but not those below the place with the path `visited`.
+void add_settings(const FormatPlace& parent, WayToSetting way, std::string_view visited,
+                  SettingsByWay& settings) {
+  if (way.distance > distance_of(Likeness::none)) return;
+  for (const FormatPlace& each : places_below(parent)) {
+    const bool is_absent = each.value == nullptr;
+    const bool is_new_fault =
+        parent.pattern == "faults[]" && is_absent && is_kind_of_fault(each.field->name);
+    // A new entry of the faults needs a kind, and an existing one cannot have a second.
+    if (parent.pattern == "faults[]" &&
+        (is_new_fault ? has_kind_of_fault(parent) : parent.value == nullptr))
+      continue;
+    if (each.field != nullptr) settings[way].push_back(each);
+    // The parameters of all faults and distributions together have nearly every name.
+    if (is_new_fault || (is_absent && !parent.type->definition.empty()) || each.path == visited)
+      continue;
+    add_settings(each, step_down(way, parent, each), {}, settings);
+  }
+}
+
+SettingsByWay settings_around(const Value& document, const FormatPlace& here) {
+  SettingsByWay settings;
+  add_settings(here, {}, {}, settings);
+  std::erase_if(settings[{}], [&](const FormatPlace& each) {
+    return each.path == joined({here.path, each.field->name}, ".");
+  });
+  WayToSetting way{detour};
+  for (std::string inner = here.path; !inner.empty();) {
+    const std::size_t last_step = inner.find_last_of(".[");
+    const std::string outer = inner.substr(0, last_step == std::string::npos ? 0 : last_step);
+    ++way.distance;
+    // The keys of an element speak of that element, and hardly of the rest of the scenario.
+    if (inner.ends_with(']')) way = {way.distance + detour, Likeness::same};
+    add_settings(place_at(document, outer), way, inner, settings);
+    inner = outer;
+  }
+  // At the same distance, a lasting setting such as nic.bandwidth comes before the fault.
+  const auto lasts = [](const FormatPlace& each) { return !each.pattern.starts_with("faults[]"); };
+  for (auto& [each_way, places] : settings) std::ranges::stable_partition(places, lasts);
   return settings;
 }
 
@@ -280,60 +338,36 @@ SettingMatch best_setting(std::string_view key, const std::vector<FormatPlace>& 
   return by_path.likeness >= std::max(by_name.likeness, Likeness::synonym) ? by_path : by_name;
 }
 
-// Returns the setting at another place that was meant, unless a key of this place is as likely.
-// The further away a setting lies, the more alike its name must be.
+// Returns the nearest setting at another place, unless a key of this place is nearer.
 std::optional<FormatPlace> setting_elsewhere(const Value& document, const FormatPlace& here,
                                              std::string_view key, Likeness of_key_here) {
-  const auto is_here = [&](const FormatPlace& each) {
-    return each.path == joined({here.path, each.field->name}, ".");
-  };
-  const SettingMatch below =
-      best_setting(key, settings_in(places_below(here), here.pattern == "workload" ? 2 : 1));
-  // An option of the chosen fault or arrival process is more specific than a key beside it.
-  const bool wins_tie =
-      below.likeness == of_key_here &&
-      (here.pattern == "faults[]" || below.place.pattern.starts_with("workload.arrivals.closed."));
-  if ((below.likeness > of_key_here || wins_tie) && below.likeness >= Likeness::synonym)
-    return below.place;
-
-  // Deep in a document, a key of another place is more often a wrong word than a wrong place.
-  const bool is_in_options = here.pattern == "nodes.NAME.config";
-  const bool is_shallow = is_in_options || here.pattern == "nodes.NAME" ||
-                          here.pattern.find_first_of(".[") == std::string::npos;
-  if (is_shallow && of_key_here <= (is_in_options ? Likeness::none : Likeness::shared_words)) {
-    std::vector<FormatPlace> all = all_settings(document);
-    std::erase_if(all, is_here);
-    // The settings of the own group come before those of the others.
-    const std::string own = here.path.substr(0, here.path.find(".config")) + ".";
-    std::stable_partition(all.begin(), all.end(),
-                          [&](const FormatPlace& each) { return each.path.starts_with(own); });
-    const SettingMatch far = best_setting(key, all);
-    const bool is_plausible = here.pattern != "expect" || far.place.pattern == "check";
-    if (is_plausible && far.likeness >= Likeness::synonym) return far.place;
+  std::optional<FormatPlace> nearest;
+  std::optional<FormatPlace> weak;
+  int limit = distance_of(of_key_here);
+  for (const auto& [way, settings] : settings_around(document, here)) {
+    if (way.distance > limit) break;
+    const auto [place, likeness] = best_setting(key, settings);
+    if (here.pattern == "expect" && place.pattern != "check") continue;  // Its keys are metrics.
+    // A weak likeness suffices for the options of a group or a fault, which are often misplaced.
+    const bool is_option = here.pattern == "nodes.NAME"
+                               ? way.distance == 1
+                               : here.pattern == "faults[]" && way.distance == 0;
+    if (is_option && likeness > of_key_here) weak = place;
+    if (likeness < way.needed || way.distance + distance_of(likeness) > limit) continue;
+    nearest = place;
+    // At the same distance, only the same name replaces a similar one.
+    limit = way.distance + distance_of(likeness) - (likeness == Likeness::same ? 1 : 0);
   }
-  // A weak likeness suffices for the options of a group or a fault, which are often misplaced.
-  const bool has_options = here.pattern == "nodes.NAME" || here.pattern == "faults[]";
-  return has_options && below.likeness > of_key_here ? std::optional(below.place) : std::nullopt;
+  return nearest ? nearest : weak;
 }
+
+// --- The advice ----------------------------------------------------------------------------------
 
 std::string meaning_of(const FormatPlace& setting) {
   if (setting.type == nullptr || setting.field == nullptr) return {};
   const std::string example = example_at(setting);
   return formatted("{}: {}{}", visible(setting.path), first_sentence(setting.field->doc),
                    example.empty() ? "" : " For example: " + example);
-}
-
-// Explains a setting that is suggested for `key`. The key may also name one of the setting's
-// alternatives, as "phases" names the arrival process "curve".
-std::string meaning_for_key(const FormatPlace& setting, std::string_view key) {
-  if (setting.type == nullptr || setting.type->kind != Shape::one_of) return meaning_of(setting);
-  std::vector<std::string_view> names;
-  for (const TypeInfo& part : setting.type->parts) {
-    for (const FieldInfo& each : part.fields) names.push_back(each.name);
-  }
-  const auto [alternative, likeness] = best_match(key, names);
-  if (likeness < Likeness::synonym) return meaning_of(setting);
-  return meaning_of(setting) + "\n" + meaning_of(step_into(setting, std::string(alternative)));
 }
 
 // Returns an empty string unless every scenario has a metric of this name.
@@ -361,7 +395,7 @@ std::string meanings_of_match(const FormatPlace& here, std::string_view key, con
                               const std::vector<std::string>& valid_keys) {
   const auto meaning = [&](std::string_view name) {
     return here.pattern == "expect" ? meaning_of_metric(name)
-                                    : meaning_for_key(step_into(here, std::string(name)), key);
+                                    : meaning_of(step_into(here, std::string(name)));
   };
   std::string text = meaning(match.name);
   if (match.likeness != Likeness::shared_words) return text;
@@ -403,13 +437,6 @@ std::string meanings_of_keys(const FormatPlace& object) {
       lines.back() += " Give a group, a zone, a role, or nodes, numbered from 1 across all groups.";
   }
   return lines.size() > max_explained_names ? "" : joined(lines, "\n");
-}
-
-bool is_kind_of_fault(std::string_view key) { return std::ranges::count(AnyFault::names, key) > 0; }
-
-bool has_kind_of_fault(const FormatPlace& place) {
-  return place.pattern == "faults[]" && place.value != nullptr &&
-         std::ranges::any_of(place.value->children, is_kind_of_fault, &Value::key);
 }
 
 // Other tools give the kind of a fault as a value, as in {"type": "crash", "node": 1}. Returns the
@@ -484,7 +511,7 @@ void advise_to_move(const FormatPlace& here, const Value& member, const FormatPl
   } else {
     error.sentence += "; the scenario already sets " + setting.path;
   }
-  help.meaning = meaning_for_key(setting, member.key);
+  help.meaning = meaning_of(setting);
   // An object such as "health_check" may stand for several options.
   if (here.pattern == "nodes.NAME" && member.is(Value::Kind::object) && !is_compound(*setting.type))
     help.meaning += "\n" + options_of_group(here);

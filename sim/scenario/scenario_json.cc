@@ -11,6 +11,7 @@
 #include "sim/scenario/notes.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/scenario.h"
+#include "sim/scenario/workload_problems.h"
 
 namespace ballast {
 namespace {
@@ -246,7 +247,8 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems, st
   const bool readable = object.finish();
   if (!in.are_groups_known) return std::nullopt;
   derive_early_defaults(value, s);
-  if (!cross_validate(s, places_in(value, s), r) || !readable ||
+  const Places places = places_in(value, s);
+  if (!check_default_target(s, places, r) || !cross_validate(s, places, r) || !readable ||
       !derive_late_defaults(value, s, earlier_trial, r))
     return std::nullopt;
   if (problems.empty()) find_notes(s);  // Notes build the network, whose file may have had errors.

@@ -176,7 +176,46 @@ class WorkloadValidator {
   std::vector<Problem> problems_;
 };
 
+std::vector<Problem> problems_with_target(Scenario scenario, const NodeGroup& target,
+                                          const Places& places) {
+  scenario.workload->target = target.name;
+  Problems found;
+  Reader r(found, "scenario");
+  cross_validate(scenario, places, r);
+  return found.sorted();
+}
+
 }  // namespace
+
+bool check_default_target(const Scenario& s, const Places& places, Reader& r) {
+  if (s.client_count() == 0 || !s.workload->target.empty() || s.groups.size() == 1 ||
+      r.has_problems())
+    return true;
+  const NodeGroup& first = s.groups.front();
+  const std::vector<Problem> problems = problems_with_target(s, first, places);
+  const auto may_blame_target = [&](const Problem& each) {
+    return each.code == ErrorCode::unsupported || each.at == first.at;
+  };
+  if (std::ranges::none_of(problems, may_blame_target)) return true;
+  // Another group can serve the workload if it ends some of the problems, and brings no new one.
+  std::vector<std::string_view> able;
+  std::vector<Problem> left;
+  const auto is_known = [&](const Problem& each) { return std::ranges::count(problems, each) > 0; };
+  for (std::size_t i = 1; i < std::min(s.groups.size(), max_listed_names); ++i) {
+    std::vector<Problem> own = problems_with_target(s, s.groups[i], places);
+    if (own.size() >= problems.size() || !std::ranges::all_of(own, is_known)) continue;
+    able.push_back(s.groups[i].name);
+    left = std::move(own);
+  }
+  if (able.empty()) return true;
+  const std::string advice =
+      "; the first group is the default of workload.target, so set that to " + one_of(able);
+  for (const Problem& each : problems) {
+    r.error(each.code, each.at, each.sentence + (std::ranges::count(left, each) == 0 ? advice : ""),
+            each.suggestion);
+  }
+  return false;
+}
 
 std::vector<Problem> workload_problems(Scenario& scenario, const NodeGroup& target,
                                        const Places& places) {

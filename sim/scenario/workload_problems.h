@@ -11,4 +11,8 @@ namespace ballast {
 std::vector<Problem> workload_problems(Scenario& scenario, const NodeGroup& target,
                                        const Places& places);
 
+// If the file names no target, and a later group can serve the workload but the first cannot,
+// reports the errors of cross_validate() with that advice, and returns false.
+bool check_default_target(const Scenario& scenario, const Places& places, Reader& r);
+
 }  // namespace ballast

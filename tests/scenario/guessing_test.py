@@ -76,6 +76,63 @@ def test_a_guess_leads_to_a_valid_file(guess, value, meant):
     assert (advised_path(guess, error), after) == (meant, [])
 
 
+@pytest.mark.parametrize("guess, nearest", [
+    ("workload.replay", "workload.arrivals.replay"),
+    ("workload.closed", "workload.arrivals.closed"),
+    ("workload.bursts", "workload.arrivals.bursts"),
+    ("workload.think", "workload.arrivals.closed.think"),
+    ("workload.zipf", "workload.popularity.zipf"),
+    ("network.ring", "network.topology.ring"),
+    ("network.closed", "workload.arrivals.closed"),
+    ("latency", "network.latency"),
+    ("clients", "workload.clients"),
+    ("crash", "faults[1].crash"),
+    ("heartbeat", "nodes.db.config.heartbeat"),
+    ("nodes.db.pre_vote", "nodes.db.config.pre_vote"),
+    ("nodes.db.config.spared", "nodes.db.spared"),
+    ("faults.0.slow_node.for", "faults[0].for")])
+def test_a_key_in_the_wrong_place_is_led_to_the_nearest_place_that_has_it(guess, nearest):
+    [[error]] = errors_of([with_setting(guess, 1)])
+    assert error["move_to"] == nearest
+
+
+def test_the_nearest_place_may_lie_in_a_part_that_the_file_leaves_out():
+    nodes = {"web": {"algorithm": "endpoint"}}
+    [poisson], [clients] = errors_of([{"nodes": nodes, "workload": {"poisson": "5/s"}},
+                                      {"nodes": nodes, "clients": 2}])
+    assert poisson["move_to"] == "workload.arrivals.poisson"
+    assert clients["move_to"] == "workload.clients"
+
+
+WEB = {"algorithm": "endpoint"}
+RAFT = {"count": 3, "algorithm": "raft"}
+READS = {"operations": {"read": 1}}
+
+
+def names_target(nodes, workload):
+    [errors] = errors_of([{"nodes": nodes, "workload": workload}])
+    assert errors
+    return [each["message"] for each in errors if "workload.target" in each["message"]]
+
+
+def test_an_error_names_the_target_if_only_a_later_group_can_serve_the_workload():
+    [message] = names_target({"web": WEB, "cache": WEB, "db": RAFT}, READS)
+    assert '"db"' in message and '"cache"' not in message
+    assert errors_of([{"nodes": {"web": WEB, "db": RAFT},
+                       "workload": {**READS, "target": "db"}}]) == [[]]
+
+
+def test_an_error_does_not_name_the_target_if_no_other_would_help():
+    assert names_target({"web": WEB, "cache": WEB}, READS) == []
+    assert names_target({"web": WEB, "db": RAFT}, {**READS, "target": "web"}) == []
+
+
+@pytest.mark.needs("programs")
+@pytest.mark.parametrize("first", [WEB, {"server": "sleep 1000"}])
+def test_an_error_names_the_target_if_only_a_later_server_has_a_client(first):
+    assert names_target({"web": first, "db": {"server": "sleep 1000", "client": "redis"}}, {})
+
+
 def test_advice_follows_the_alternative_that_the_file_has_chosen():
     [think], [wait], [deep] = errors_of([
         {**BASE, "workload": {"target": "lb", "arrivals": "closed", "think_time": "1ms"}},
