@@ -126,6 +126,11 @@ template <class T>
 std::string brief_json(const T& v, const TypeInfo& type) {
   Value whole = json_tree(v);
   shorten(whole, type);
+  if (Value* workload = whole.find("workload")) {
+    // The settings would be hard to find below a long script.
+    const auto is_setting = [](const Value& each) { return each.key != "script"; };
+    std::stable_partition(workload->children.begin(), workload->children.end(), is_setting);
+  }
   return laid_out(whole, type.name);
 }
 
