@@ -5,31 +5,12 @@
 #include <utility>
 
 #include "sim/check/linearizable.h"
+#include "sim/scenario/defaults.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/stores.h"
 
 namespace ballast {
 namespace {
-
-OperationMix usual_operations(const NodeGroup& group) {
-  const auto serves = [&](Operation o) { return group.support(o).served; };
-  OperationMix mix{serves(Operation::read),
-                   serves(Operation::write),
-                   0,
-                   serves(Operation::propose),
-                   serves(Operation::work),
-                   serves(Operation::delete_),
-                   serves(Operation::add),
-                   serves(Operation::enqueue),
-                   serves(Operation::dequeue),
-                   serves(Operation::acquire),
-                   serves(Operation::release),
-                   serves(Operation::append) && !serves(Operation::write)};
-  for (const Operation each : group.algorithm->operations) {
-    if (is_custom(each)) mix.custom[each] = serves(each);
-  }
-  return mix;
-}
 
 class WorkloadValidator {
  public:
@@ -77,7 +58,7 @@ class WorkloadValidator {
   }
 
   void choose_operations(const NodeGroup& group) {
-    const OperationMix usual = usual_operations(group);
+    const OperationMix usual = served_operations(group);
     if (workload_.operations.total() == 0) {
       workload_.operations = workload_.write_once ? OperationMix{.read = 1, .write = 1} : usual;
       if (usual.total() > 0) return;
@@ -195,7 +176,46 @@ class WorkloadValidator {
   std::vector<Problem> problems_;
 };
 
+std::vector<Problem> problems_with_target(Scenario scenario, const NodeGroup& target,
+                                          const Places& places) {
+  scenario.workload->target = target.name;
+  Problems found;
+  Reader r(found, "scenario");
+  cross_validate(scenario, places, r);
+  return found.sorted();
+}
+
 }  // namespace
+
+bool check_default_target(const Scenario& s, const Places& places, Reader& r) {
+  if (s.client_count() == 0 || !s.workload->target.empty() || s.groups.size() == 1 ||
+      r.has_problems())
+    return true;
+  const NodeGroup& first = s.groups.front();
+  const std::vector<Problem> problems = problems_with_target(s, first, places);
+  const auto may_blame_target = [&](const Problem& each) {
+    return each.code == ErrorCode::unsupported || each.at == first.at;
+  };
+  if (std::ranges::none_of(problems, may_blame_target)) return true;
+  // Another group can serve the workload if it ends some of the problems, and brings no new one.
+  std::vector<std::string_view> able;
+  std::vector<Problem> left;
+  const auto is_known = [&](const Problem& each) { return std::ranges::count(problems, each) > 0; };
+  for (std::size_t i = 1; i < std::min(s.groups.size(), max_listed_names); ++i) {
+    std::vector<Problem> own = problems_with_target(s, s.groups[i], places);
+    if (own.size() >= problems.size() || !std::ranges::all_of(own, is_known)) continue;
+    able.push_back(s.groups[i].name);
+    left = std::move(own);
+  }
+  if (able.empty()) return true;
+  const std::string advice =
+      "; the first group is the default of workload.target, so set that to " + one_of(able);
+  for (const Problem& each : problems) {
+    r.error(each.code, each.at, each.sentence + (std::ranges::count(left, each) == 0 ? advice : ""),
+            each.suggestion);
+  }
+  return false;
+}
 
 std::vector<Problem> workload_problems(Scenario& scenario, const NodeGroup& target,
                                        const Places& places) {
