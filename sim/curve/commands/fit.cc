@@ -87,7 +87,7 @@ double rounded_setting(double value) {
 // A measurement beside the scenario's value for it.
 struct FitError {
   const MeasuredPoint* point;
-  const Measurement* measurement;
+  const MeasuredValue* measurement;
   std::uint64_t simulated;
 
   std::int64_t permille() const {
@@ -131,7 +131,7 @@ class Fit {
     if (!free_.empty()) {
       std::vector<double> measured;
       for (const MeasuredPoint& point : points_) {
-        for (const Measurement& each : point.measurements) {
+        for (const MeasuredValue& each : point.measurements) {
           if (!point.is_predicted) measured.push_back(static_cast<double>(each.value));
         }
       }
@@ -148,7 +148,7 @@ class Fit {
     const auto simulated = simulate({values}, true);
     counter_.erase();
     for (const MeasuredPoint& point : points_) {
-      for (const Measurement& each : point.measurements) {
+      for (const MeasuredValue& each : point.measurements) {
         errors_.push_back(
             {&point, &each, static_cast<std::uint64_t>(simulated.front()[errors_.size()])});
       }
@@ -248,7 +248,7 @@ class Fit {
         ScenarioOptions changed = with_values(sets[set]);
         changed.varied = point.settings;
         tasks.push_back({set, &point, load(changed).scenario});
-        for (const Measurement& each : point.measurements) {
+        for (const MeasuredValue& each : point.measurements) {
           if (std::optional<Scenario>& scenario = tasks.back().scenario)
             add_metrics(scenario->asked_metrics, {&each.metric, 1});
         }
@@ -267,7 +267,7 @@ class Fit {
     for (std::size_t t = 0; t < tasks.size(); ++t) {
       const std::span<const LoadRun> own(runs.data() + t * seeds, seeds);
       if (with_predicted) note_trouble(*tasks[t].point, own);
-      for (const Measurement& each : tasks[t].point->measurements) {
+      for (const MeasuredValue& each : tasks[t].point->measurements) {
         double sum = 0;
         double count = 0;
         for (const LoadRun& run : own) {

@@ -9,7 +9,7 @@
 
 namespace ballast {
 
-struct Measurement {
+struct MeasuredValue {
   Metric metric;
   std::uint64_t value = 0;  // positive, on the scale of MetricValue::value
 };
@@ -20,7 +20,7 @@ struct MeasuredPoint {
   std::vector<std::string> settings;  // path=value
   OfferedLoad load;
   bool is_predicted = false;  // it takes no part in the fit
-  std::vector<Measurement> measurements;
+  std::vector<MeasuredValue> measurements;
 };
 
 // `options` names the scenario whose settings and metrics the columns may name. Throws InputError
