@@ -63,12 +63,7 @@ std::string CallOptions::connect(const Peers& peers) {
 }
 
 void CallOptions::notes(const Notes& notes) const {
-  note_unused_retry_options(notes);
-  if (retries == 0) {
-    notes.unused({"retry_on", "retry_budget", "independent_attempts"}, "retries is 0");
-  } else if (sent_operation != Operation::work) {
-    notes.unused({"independent_attempts"}, "only a job has a service time");
-  }
+  note_backoff(notes);
   if (retries > 0 && retries_on(RetryOn::timeout) && attempt_timeout() == timeout) {
     notes.add("timeouts_not_retried", "retries",
               "cannot follow a timeout, because the first attempt may use up the call's whole "
@@ -79,8 +74,6 @@ void CallOptions::notes(const Notes& notes) const {
               "lacks timeout, so an attempt at a lost machine is not retried; a call has no "
               "connect timeout of its own");
   }
-  if (sent_operation != Operation::work)
-    notes.unused({"propagate_deadline"}, "only an endpoint drops expired jobs");
 }
 
 Duration CallOptions::attempt_timeout() const {

@@ -58,22 +58,30 @@ struct CallOptions : RetryOptions {
           .at_least(1),
       field("per_try_timeout", &CallOptions::per_try_timeout,
             "How long the caller waits for one attempt; 0: until the timeout.")
-          .at_least(0),
+          .at_least(0)
+          .applies(within_timeout),
       field("retries", &CallOptions::retries, "How often a call that has failed is sent again.")
           .at_most(1'000),
-      field("retry_on", &CallOptions::retry_on,
-            "The failures that are retried, as for a balancer."),
-      field("backoff", &CallOptions::backoff, "The wait before each retry; null: none."),
+      field("retry_on", &CallOptions::retry_on, "The failures that are retried, as for a balancer.")
+          .applies(with_retries),
+      field("backoff", &CallOptions::backoff, "The wait before each retry; null: none.")
+          .applies(with_retries),
       field("retry_budget", &CallOptions::retry_budget,
-            "How many retries each calling node may send; null: any number."),
+            "How many retries each calling node may send; null: any number.")
+          .applies(with_retries),
       field("breaker", &CallOptions::breaker,
             "A circuit breaker in each calling node. While it is open, the call fails at once."),
       field("independent_attempts", &CallOptions::independent_attempts,
             "Whether each retry draws a new service time. Otherwise all attempts need the same "
-            "work."),
+            "work.")
+          .applies(with_retries)
+          .only_if([](auto& c) { return c.sent_operation == Operation::work; },
+                   "only a job has a service time"),
       field("propagate_deadline", &CallOptions::propagate_deadline,
             "Whether each attempt says how long the caller will wait for it, so that endpoints "
-            "drop it after that. A deadline that came with the request is passed on in any case.")};
+            "drop it after that. A deadline that came with the request is passed on in any case.")
+          .only_if([](auto& c) { return c.sent_operation == Operation::work; },
+                   "only an endpoint drops expired jobs")};
 };
 
 }  // namespace ballast::balancing

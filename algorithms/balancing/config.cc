@@ -1,4 +1,4 @@
-// Tells the simulator what the options of balancers and endpoints mean, and which have no effect.
+// Tells the simulator what the options of balancers and endpoints mean, and makes their notes.
 #include <algorithm>
 #include <charconv>
 #include <numeric>
@@ -20,53 +20,6 @@ constexpr Duration max_product_inactivity_timeout = 10_s;
 constexpr Duration min_probe_interval = 1_us;
 // The summary is a single line, which a longer list would make hard to read.
 constexpr std::size_t max_listed_ring_shares = 20;
-
-void note_weights(const BalancerConfig& config, const Notes& notes) {
-  const Weighing weighing = make_policy(config.policy)->weighing();
-  if (weighing == Weighing::current) return;
-  const std::string policy = "the policy " + config.policy.text;
-  if (weighing == Weighing::configured) {
-    return notes.unused({"slow_start"}, policy + " keeps to the configured weights");
-  }
-  notes.unused({"weights", "slow_start"},
-               policy + " ignores weights; smooth_weighted_round_robin and least_request use them");
-}
-
-void note_retries(const BalancerConfig& config, const Notes& notes) {
-  config.note_unused_retry_options(notes);
-  if (config.retries == 0 && !config.hedge) {
-    notes.unused({"retry_budget", "independent_attempts", "reselections", "non_idempotent"},
-                 "a request has only one attempt; set retries or hedge");
-  }
-  if (config.hedge && config.hedge->delay > config.timeout) {
-    notes.add("hedge_after_timeout", "hedge.delay",
-              "exceeds timeout, so only a failure sends a copy");
-  }
-}
-
-void note_health(const BalancerConfig& config, const Notes& notes) {
-  if (config.probe_interval == Duration{}) {
-    notes.unused({"probe_failures", "on_marked_down"}, "probe_interval is 0");
-  }
-  if (config.probe_interval == Duration{} || config.probes_in_rounds()) {
-    notes.unused(
-        {"probe_timeout", "probe_connect_timeout", "probe_fast_interval", "probe_down_interval"},
-        "this option needs a probe_interval, and the probe_schedule after_each");
-  }
-  if (config.max_fails == 0) notes.unused({"fail_timeout"}, "max_fails is 0");
-}
-
-void note_outlier(const OutlierOptions& outlier, std::size_t endpoints, const Notes& notes) {
-  if (outlier.rule == EjectionRule::within_share && endpoints > 0 &&
-      outlier.max_share < Ratio{1, endpoints})
-    notes.add("no_ejection_allowed", "max_share",
-              formatted("is less than one of the {} servers, so none is ever ejected", endpoints));
-  if (outlier.deviations.is_zero()) notes.unused({"min_requests"}, "deviations is 0");
-  if (!outlier.failure_share.is_zero()) return;
-  notes.unused({"failure_min_requests"}, "failure_share is 0");
-  if (outlier.deviations.is_zero())
-    notes.unused({"min_endpoints"}, "deviations and failure_share are 0");
-}
 
 // Returns the mean service time of the fastest chosen group of endpoints, if that is known.
 template <class IsChosen>
@@ -130,19 +83,6 @@ std::string_view first_proxy_only_option(const BalancerConfig& config) {
     if (is_set) return option;
   }
   return {};
-}
-
-void note_inputs(const BalancerConfig& config, const Notes& notes) {
-  const PolicyInput input = make_policy(config.policy)->input();
-  if (input == PolicyInput::nothing) {
-    notes.unused({"hash_on"}, "the policy " + config.policy.text + " hashes nothing");
-  }
-  if (config.mode == Mode::proxy) return;
-  notes.unused({"timeout"}, "in the mode direct the balancer waits for no answer");
-  if (input == PolicyInput::anything) {
-    notes.add("policy_sees_no_load", "policy",
-              "finds every endpoint idle: in the mode direct the balancer sees no answers");
-  }
 }
 
 // The defaults of one key and one client would send all requests to one endpoint.
@@ -401,19 +341,37 @@ KeyMap BalancerConfig::route(const Peers& peers, std::span<const std::string> ke
   return map;
 }
 
+std::string BalancerConfig::why_unweighted() const {
+  if (make_policy(policy)->weighing() != Weighing::none) return {};
+  return "the policy " + policy.text +
+         " ignores weights; smooth_weighted_round_robin and least_request use them";
+}
+
+std::string BalancerConfig::why_weights_are_fixed() const {
+  if (make_policy(policy)->weighing() != Weighing::configured) return why_unweighted();
+  return "the policy " + policy.text + " keeps to the configured weights";
+}
+
+bool BalancerConfig::has_member_without_sidecar(const Peers& peers) const {
+  return sidecar_members.size() != endpoints_of(peers).size();
+}
+
 void BalancerConfig::notes(const Peers& peers, Notes notes) const {
-  note_policy(policy, notes);
-  note_weights(*this, notes);
-  note_retries(*this, notes);
-  note_health(*this, notes);
-  note_unused_product_options(*this, notes);
-  if (!limits_connections())
-    notes.unused({"max_pending", "max_queue"}, "no request waits without max_connections");
-  if (limits_connections() && !queues_at_endpoints() && !make_policy(policy)->hashes())
-    notes.unused({"max_queue"}, "under this policy, requests wait for any endpoint");
-  note_inputs(*this, notes);
+  note_backoff(notes);
+  if (hedge && hedge->delay > timeout) {
+    notes.add("hedge_after_timeout", "hedge.delay",
+              "exceeds timeout, so only a failure sends a copy");
+  }
+  if (product == Product::envoy)
+    notes.add("product_not_validated", "like",
+              "follows Envoy's manual, source and tests; no real Envoy has been run beside it");
+  if (mode == Mode::direct && make_policy(policy)->input() == PolicyInput::anything) {
+    notes.add("policy_sees_no_load", "policy",
+              "finds every endpoint idle: in the mode direct the balancer sees no answers");
+  }
   note_short_timeout(*this, peers, notes);
-  if (endpoints_of(peers).size() > 1) note_hashed_values(*this, peers, notes);
+  const std::size_t endpoints = endpoints_of(peers).size();
+  if (endpoints > 1) note_hashed_values(*this, peers, notes);
   const auto is_member = [](const PeerGroup& each) { return each.is_member; };
   if (hedge && hedge->delay == HedgeOptions{}.delay &&
       fastest_service(peers, is_member) >= hedge->delay) {
@@ -422,25 +380,13 @@ void BalancerConfig::notes(const Peers& peers, Notes notes) const {
         formatted("is {}, no more than the mean service time, so many requests are sent twice",
                   hedge->delay));
   }
-  if (outlier)
-    note_outlier(*outlier, endpoints_of(peers).size(), notes.within("outlier", *outlier));
-  if (sidecar_members.size() == endpoints_of(peers).size()) {
-    notes.unused({"cancel"},
-                 "only an endpoint, an inference server or a balancer can cancel a request");
-    notes.unused({"propagate_deadline"}, "only an endpoint drops expired jobs");
-  }
-  if (peers.has_detector && probes_in_rounds())
-    notes.unused({"probe_failures"}, "the scenario's failure_detector checks the endpoints");
+  if (outlier && outlier->rule == EjectionRule::within_share && endpoints > 0 &&
+      outlier->max_share < Ratio{1, endpoints})
+    notes.add("no_ejection_allowed", "outlier.max_share",
+              formatted("is less than one of the {} servers, so none is ever ejected", endpoints));
   if (peers.has_detector && !probes_in_rounds())
     notes.add("detector_ignored", "probe_schedule",
               "is not rounds, so the balancer ignores the failure_detector");
-  if (peers.job_model == InferenceWorkload::name)
-    notes.unused({"independent_attempts", "propagate_deadline"},
-                 "this option is for plain jobs, and the workload sends prompts");
-}
-
-void ReportOptions::notes(Notes notes) const {
-  if (when != ReportWhen::periodic) notes.unused({"interval"}, "when is not periodic");
 }
 
 Traits EndpointConfig::traits() const {
@@ -479,9 +425,6 @@ std::vector<TimeoutOption> EndpointConfig::timeouts(const Peers& peers) const {
 }
 
 void EndpointConfig::notes(const Peers& peers, Notes notes) const {
-  if (calls.empty()) notes.unused({"async"}, "the endpoint has no calls");
-  if (!peers.has_tcp)
-    notes.unused({"keepalive_timeout"}, R"(the network needs "transport": "tcp")");
   for (std::size_t i = 0; i < calls.size(); ++i) {
     const Notes own = notes.within(formatted("calls.{}", i), calls[i]);
     calls[i].notes(own);
@@ -491,16 +434,6 @@ void EndpointConfig::notes(const Peers& peers, Notes notes) const {
     if (calls[i].count == 1 && !has_parallel_neighbour)
       own.unused({"parallel"}, "count is 1, and no neighbouring call is parallel too");
   }
-  if (!kinds.empty()) notes.unused({"service"}, "each of the kinds has its own service time");
-  if (discipline != Discipline::priority)
-    notes.unused({"priority_levels"}, "the discipline is not priority");
-  if (discipline == Discipline::processor_sharing) {
-    notes.unused({"max_wait", "queue_probes"}, "no request waits under processor_sharing");
-  } else if (queue_limit == 0) {
-    notes.unused({"max_wait", "discipline"}, "queue_limit is 0, so no request waits");
-  }
-  if (drain) notes.unless_before("drain", drain->from, peers.duration);
-  if (reports) reports->notes(notes.within("reports", *reports));
 }
 
 }  // namespace ballast::balancing

@@ -43,6 +43,7 @@ BALLAST_ENUM(Discipline, fifo, lifo, priority, processor_sharing);
 struct DrainOptions {
   Duration from;
   Duration lasts = Duration::max();
+  std::string why_idle(const Peers& peers) const { return peers.why_too_late(from); }
   static constexpr std::string_view name = "drain";
   static constexpr auto fields = Fields{
       field("from", &DrainOptions::from, "When it begins, by the endpoint's monotonic clock."),
@@ -55,17 +56,17 @@ struct ReportOptions {
   ReportWhen when = ReportWhen::with_answers;
   Duration interval = 1_s;
   Duration window = 1_s;
-  void notes(Notes notes) const;
   static constexpr std::string_view name = "reports";
-  static constexpr auto fields =
-      Fields{field("when", &ReportOptions::when,
-                   "with_answers: with every answer. periodic: every interval, to all known "
-                   "balancers. idle: when the endpoint becomes idle, to one random balancer."),
-             field("interval", &ReportOptions::interval, "The time between periodic reports.")
-                 .at_least(1'000),
-             field("window", &ReportOptions::window,
-                   "The window over which utilization and rates are measured.")
-                 .at_least(1'000)};
+  static constexpr auto fields = Fields{
+      field("when", &ReportOptions::when,
+            "with_answers: with every answer. periodic: every interval, to all known "
+            "balancers. idle: when the endpoint becomes idle, to one random balancer."),
+      field("interval", &ReportOptions::interval, "The time between periodic reports.")
+          .at_least(1'000)
+          .only_if([](auto& c) { return c.when == ReportWhen::periodic; }, "when is not periodic"),
+      field("window", &ReportOptions::window,
+            "The window over which utilization and rates are measured.")
+          .at_least(1'000)};
 };
 
 struct RequestKindOptions {
@@ -128,10 +129,18 @@ struct EndpointConfig : AlgorithmConfig {
   void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "endpoint";
+  static constexpr Applies without_sharing{
+      [](auto& c) { return c.discipline != Discipline::processor_sharing; },
+      "no request waits under processor_sharing"};
+  static constexpr Applies with_queue{
+      [](auto& c) { return c.queue_limit > 0 || c.discipline == Discipline::processor_sharing; },
+      "queue_limit is 0, so no request waits"};
   static constexpr auto fields = Fields{
       field("service", &EndpointConfig::service,
             "The service time of a request at speed 1, without queueing.")
-          .for_example(R"({"exponential": "10ms"})"),
+          .for_example(R"({"exponential": "10ms"})")
+          .only_if([](auto& c) { return c.kinds.empty(); },
+                   "each of the kinds has its own service time"),
       field("speed", &EndpointConfig::speed,
             "How fast this endpoint works: at 2 every request takes half as long.")
           .limits_capacity()
@@ -146,14 +155,16 @@ struct EndpointConfig : AlgorithmConfig {
           .limits_capacity(),
       field("discipline", &EndpointConfig::discipline,
             "The order of service: fifo, lifo, priority (see priority_levels), or "
-            "processor_sharing, where all requests share the servers."),
+            "processor_sharing, where all requests share the servers.")
+          .applies(with_queue),
       field("calls", &EndpointConfig::calls,
             "The calls to other groups that each request makes after its own service, in this "
             "order. The request fails if one of them does.")
           .group_wide(),
       field("async", &EndpointConfig::async,
             "Whether a request frees its worker while it waits for its calls, as in an event loop. "
-            "Otherwise it counts against concurrency meanwhile, as in a thread pool."),
+            "Otherwise it counts against concurrency meanwhile, as in a thread pool.")
+          .only_if([](auto& c) { return !c.calls.empty(); }, "the endpoint has no calls"),
       field("drain", &EndpointConfig::drain,
             "A period in which the endpoint asks for no new requests and finishes those it has."),
       field("reports", &EndpointConfig::reports,
@@ -164,7 +175,8 @@ struct EndpointConfig : AlgorithmConfig {
       field("max_wait", &EndpointConfig::max_wait,
             "How long a request may wait in the queue before it is refused; null: no limit. "
             "Requests in service are not affected.")
-          .at_least(1),
+          .at_least(1)
+          .applies(without_sharing, with_queue),
       field("shared_resource", &EndpointConfig::shared_resource,
             "A shared resource, such as a lock or a disk, that each request uses halfway through "
             "its service, in FIFO order. The request keeps its server meanwhile, like a blocked "
@@ -173,14 +185,18 @@ struct EndpointConfig : AlgorithmConfig {
             "Under the discipline priority, a request's priority is its key modulo this number; 0 "
             "is the most urgent.")
           .at_least(1)
-          .at_most(1'000'000),
+          .at_most(1'000'000)
+          .only_if([](auto& c) { return c.discipline == Discipline::priority; },
+                   "the discipline is not priority"),
       field("queue_probes", &EndpointConfig::queue_probes,
             "Whether probes wait in the queue like requests, so that overload can make a balancer "
-            "take the endpoint out."),
+            "take the endpoint out.")
+          .applies(without_sharing),
       field("keepalive_timeout", &EndpointConfig::keepalive_timeout,
             "Over TCP: the endpoint closes a connection that has been idle for this long, as "
             "Node.js does after 5s. A request that is on its way just then fails. Null: never.")
-          .at_least(1)};
+          .at_least(1)
+          .only_if(&Peers::has_tcp, R"(the network needs "transport": "tcp")")};
 };
 
 //   done    The earliest task ends.

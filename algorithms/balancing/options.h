@@ -78,8 +78,12 @@ struct RetryOptions {
   bool picks_retries_freely() const {
     return retry_to == RetryTo::any || retry_to == RetryTo::anew;
   }
-  // Notes the options that the others leave without an effect.
-  void note_unused_retry_options(const Notes& notes) const;
+  // Notes the options of `backoff` that a single retry leaves without an effect.
+  void note_backoff(const Notes& notes) const;
+
+  static constexpr Applies with_retries{&RetryOptions::retries, "retries is 0"};
+  static constexpr Applies within_timeout{[](auto& c) { return c.per_try_timeout <= c.timeout; },
+                                          "timeout ends the request earlier"};
 };
 
 // --- Connections --------------------------------------------------------------------------------
@@ -286,10 +290,13 @@ struct OutlierOptions {
             "afterwards, so none of nine at 10 % (Envoy since 1.28). one_at_least: like "
             "within_share, but always ejects the first (Envoy's always_eject_one_host)."),
       field("min_endpoints", &OutlierOptions::min_endpoints,
-            "Rates are compared only if this many endpoints had enough requests in an interval."),
+            "Rates are compared only if this many endpoints had enough requests in an interval.")
+          .only_if([](auto& c) { return !c.deviations.is_zero() || !c.failure_share.is_zero(); },
+                   "deviations and failure_share are 0"),
       field("min_requests", &OutlierOptions::min_requests,
             "The fewest requests in an interval for an endpoint's success rate to count.")
-          .at_least(1),
+          .at_least(1)
+          .only_if([](auto& c) { return !c.deviations.is_zero(); }, "deviations is 0"),
       field("deviations", &OutlierOptions::deviations,
             "Ejects an endpoint whose success rate is this many standard deviations below the "
             "mean; 0 turns this test off.")
@@ -299,7 +306,8 @@ struct OutlierOptions {
             "off. Envoy's default is 85 % but is not enforced; gRPC enforces it."),
       field("failure_min_requests", &OutlierOptions::failure_min_requests,
             "The fewest requests in an interval for failure_share to apply.")
-          .at_least(1)};
+          .at_least(1)
+          .only_if([](auto& c) { return !c.failure_share.is_zero(); }, "failure_share is 0")};
 };
 
 struct SlowStartOptions {

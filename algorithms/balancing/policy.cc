@@ -56,7 +56,6 @@ void Policy::reported(std::uint32_t, const LoadReport&, Time) {}
 std::string Policy::validate(std::size_t, std::uint64_t) const { return {}; }
 std::vector<std::uint64_t> Policy::ring_shares(std::span<const Host>) const { return {}; }
 Weighing Policy::weighing() const { return Weighing::current; }
-void Policy::notes(Notes) const {}
 
 void register_policy(const PolicyEntry& entry) {
   register_entry({"policy", entry.name, entry.summary, entry.source, entry.options, entry.products,
@@ -72,11 +71,10 @@ std::unique_ptr<Policy> make_policy(const PolicyChoice& choice) {
   return entry == nullptr ? nullptr : entry->make(choice.options);
 }
 
-void note_policy(const PolicyChoice& choice, const Notes& notes) {
+void note_unused(const Notes& notes, std::string_view name, const PolicyChoice& choice,
+                 const Peers& peers, const PolicyChoice& /*usual*/) {
   if (!choice.options.has_value()) return;
-  const ConfigSpec spec = find_policy(choice.text)->options();
-  make_policy(choice)->notes(
-      notes.within("policy." + choice.text, spec.changed(choice.options, spec.defaults)));
+  find_policy(choice.text)->note_unused(notes.within(name), choice.text, choice.options, peers);
 }
 
 std::vector<std::string_view> policy_names() {

@@ -197,8 +197,6 @@ class Policy {
   virtual PolicyInput input() const { return PolicyInput::anything; }
   // Whether the key alone decides the pick while all endpoints are idle.
   virtual bool hashes() const { return input() == PolicyInput::keys; }
-  // Names the options of the policy that its other options leave unused (sim/protocol/notes.h).
-  virtual void notes(Notes notes) const;
 
   // PolicyOf supplies these.
   virtual std::unique_ptr<Policy> clone() const = 0;
@@ -241,8 +239,9 @@ inline void fold(Fingerprint& f, const ClonePtr<Policy>& policy) { f.fold(policy
 
 // Returns a new policy with these options, or null if no policy has this name.
 std::unique_ptr<Policy> make_policy(const PolicyChoice& choice);
-// Adds the policy's notes on unused options, under the path "policy.NAME" within `notes`.
-void note_policy(const PolicyChoice& choice, const Notes& notes);
+// Leads the walk of sim/protocol/notes.h into the options of the policy.
+void note_unused(const Notes& notes, std::string_view name, const PolicyChoice& choice,
+                 const Peers& peers, const PolicyChoice& usual);
 // The names of all policies, sorted.
 std::vector<std::string_view> policy_names();
 
@@ -252,6 +251,7 @@ struct PolicyEntry {
   std::string_view summary;
   std::string_view source;
   ConfigSpec (*options)() = nullptr;
+  NoteUnused note_unused = nullptr;
   std::unique_ptr<Policy> (*make)(const std::any& options) = nullptr;
   // A policy may declare static members with these two names; see CatalogueEntry.
   std::string_view products = {};
@@ -264,7 +264,8 @@ struct RegisterPolicy {
   using Options = decltype(P::options);
 
   RegisterPolicy() {
-    PolicyEntry entry{P::name, P::summary, P::source, &config_spec<Options>, &make};
+    PolicyEntry entry{
+        P::name, P::summary, P::source, &config_spec<Options>, &note_unused_in<Options>, &make};
     if constexpr (requires { P::products; }) entry.products = P::products;
     if constexpr (requires { P::topic; }) entry.topic = P::topic;
     register_policy(entry);

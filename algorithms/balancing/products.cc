@@ -108,44 +108,21 @@ void derive_defaults(Product product, const Value& given, BalancerConfig& config
   config.timeout = longest_attempt * (config.retries + 1);
 }
 
-// Calls visit(name, member, reason) for each option that `like` can set and that has no effect
-// in this configuration.
-template <class Visit>
-void each_unused_product_option(const BalancerConfig& config, Visit visit) {
-  using C = BalancerConfig;
-  if (config.retries == 0 && config.max_fails == 0) visit("retry_on", &C::retry_on, "retries is 0");
-  if (config.retries == 0 && config.backups == 0 && !config.hedge)
-    visit("retry_to", &C::retry_to, "retries is 0");
-  if (config.retries == 0 || config.picks_retries_freely() || config.retry_to == RetryTo::untried)
-    visit("turnaround", &C::turnaround, "no retry goes to the same endpoint; see retry_to");
-  if (!config.limits_connections())
-    visit("queue_timeout", &C::queue_timeout, "no request waits without max_connections");
-  if (config.connections) visit("keepalive", &C::keepalive, "each client has its own connections");
-  if (config.keepalive == 0) visit("keepalive_timeout", &C::keepalive_timeout, "keepalive is 0");
-  if (config.probe_interval == Duration{} ||
-      (config.probes_in_rounds() && config.probe_type == ProbeType::connect))
-    visit("probe_type", &C::probe_type, "probe_interval is 0");
-  if (config.backups == 0) visit("all_backups", &C::all_backups, "backups is 0");
-  if (config.probe_interval == Duration{})
-    visit("probe_successes", &C::probe_successes, "probe_interval is 0");
-  if (config.probe_interval == Duration{} || config.probes_in_rounds()) {
-    visit("probe_phase", &C::probe_phase,
-          "this option needs a probe_interval, and the probe_schedule after_each");
-  }
-  if (make_policy(config.policy)->input() == PolicyInput::nothing)
-    visit("key_form", &C::key_form, "the policy hashes nothing");
+// Takes back each default of the product that has no effect, because only the user's own options
+// should get notes. The conditions of these options need no peers.
+void drop_unused_defaults(const Value& given, BalancerConfig& config) {
+  constexpr std::string_view options[] = {
+      "key_form", "all_backups", "probe_type",    "probe_successes", "probe_phase",      "retry_on",
+      "retry_to", "turnaround",  "queue_timeout", "keepalive",       "keepalive_timeout"};
+  const BalancerConfig usual;
+  BalancerConfig::fields.each([&](const auto& option) {
+    if (std::ranges::count(options, option.name) > 0 && given.find(option.name) == nullptr &&
+        !why_not(option.conditions, config, Peers{}).empty())
+      config.*option.member = usual.*option.member;
+  });
 }
 
 }  // namespace
-
-void note_unused_product_options(const BalancerConfig& config, const Notes& notes) {
-  each_unused_product_option(config, [&](std::string_view option, auto, std::string_view why) {
-    notes.unused({option}, why);
-  });
-  if (config.product == Product::envoy)
-    notes.add("product_not_validated", "like",
-              "follows Envoy's manual, source and tests; no real Envoy has been run beside it");
-}
 
 // The fields are read twice: first to find `like`, and then to override its defaults with the
 // user's values. `like` is then cleared, because the options now hold its defaults.
@@ -155,10 +132,7 @@ bool read(const Value& v, BalancerConfig& out, Reader& r, const Limits&) {
     apply_product_defaults(*product, out);
     read_fields(v, r, out, BalancerConfig::fields);
     derive_defaults(*product, v, out, r);
-    // Only the user's own options should get notes.
-    each_unused_product_option(out, [&](std::string_view option, auto member, std::string_view) {
-      if (v.find(option) == nullptr) out.*member = BalancerConfig{}.*member;
-    });
+    drop_unused_defaults(v, out);
     out.like.reset();
   }
   return accept_unless(out.problem(), v, r);

@@ -13,15 +13,10 @@ bool RetryOptions::retries_on(RetryOn failure) const {
   });
 }
 
-void RetryOptions::note_unused_retry_options(const Notes& notes) const {
-  if (retries == 0) {
-    notes.unused({"backoff", "retry_timeout"}, "retries is 0");
-  } else if (backoff && retries == 1) {
-    notes.within("backoff", *backoff)
-        .unused({"multiplier", "max"}, "retries is 1, and the first retry waits for base");
-  }
-  if (per_try_timeout > timeout)
-    notes.unused({"per_try_timeout"}, "timeout ends the request earlier");
+void RetryOptions::note_backoff(const Notes& notes) const {
+  if (!backoff || retries != 1) return;
+  notes.within("backoff", *backoff)
+      .unused({"multiplier", "max"}, "retries is 1, and the first retry waits for base");
 }
 
 bool Retries::allows(const Request& request, const AttemptHistory& history,

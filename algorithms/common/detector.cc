@@ -84,22 +84,6 @@ TimeoutOption DetectorOptions::first_timeout(MessagePath path) const {
           .sent_after = interval};
 }
 
-void DetectorOptions::notes(Notes notes, bool is_replaced) const {
-  if (is_replaced) {
-    return notes.unused({"method", "timeout", "threshold", "min_deviation", "acceptable_pause",
-                         "margin", "window", "max_local_pause"},
-                        "the scenario's failure_detector checks the nodes");
-  }
-  const std::string why = "the method is " + std::string(name_of(method)) + "; this option is for ";
-  if (method != Method::fixed_timeout) notes.unused({"timeout"}, why + "fixed_timeout");
-  if (method != Method::phi_akka && method != Method::phi_cassandra)
-    notes.unused({"threshold"}, why + "phi_akka and phi_cassandra");
-  if (method != Method::phi_akka)
-    notes.unused({"min_deviation", "acceptable_pause"}, why + "phi_akka");
-  if (method != Method::nfd_e) notes.unused({"margin"}, why + "nfd_e");
-  if (method == Method::fixed_timeout) notes.unused({"window"}, why + "all other methods");
-}
-
 void Detector::Window::add(Duration sample, std::size_t capacity) {
   samples_.push(sample);
   sum_ += sample.ns;

@@ -41,47 +41,67 @@ struct DetectorOptions {
   static DetectorOptions every(Duration interval);
   // The silence that leads to a suspicion after a long series of punctual heartbeats.
   Duration usual_timeout() const;
-  // Names the options of the other methods; or all but the interval, if the verdicts of the
-  // scenario's failure_detector replace those of this detector.
-  void notes(Notes notes, bool is_replaced) const;
   // Describes the wait for a peer's first heartbeat, which takes this path and may leave a whole
   // interval late. A later heartbeat is late only by the jitter. The options are named `detector`.
   TimeoutOption first_timeout(MessagePath path) const;
 
   static constexpr std::string_view name = "detector";
+  static constexpr Applies in_use{[](const Peers& peers) { return !peers.borrows_verdicts; },
+                                  "the scenario's failure_detector checks the nodes"};
+  static constexpr Applies with_akka{[](auto& c) { return c.method == Method::phi_akka; },
+                                     "the method is {method}; this option is for phi_akka"};
   static constexpr auto fields = Fields{
       field("method", &DetectorOptions::method,
             "The rule for suspecting a silent peer: a fixed timeout, phi accrual as in Akka or in "
-            "Cassandra, or Chen's NFD-E."),
+            "Cassandra, or Chen's NFD-E.")
+          .applies(in_use),
       field("interval", &DetectorOptions::interval, "The time between two heartbeats.")
           .at_least(1'000)
           .at_most(one_hour),
       field("timeout", &DetectorOptions::timeout,
             "fixed_timeout: the silence after which a peer is suspected.")
           .at_least(1'000)
-          .at_most(one_hour),
+          .at_most(one_hour)
+          .applies(in_use)
+          .only_if([](auto& c) { return c.method == Method::fixed_timeout; },
+                   "the method is {method}; this option is for fixed_timeout"),
       field("threshold", &DetectorOptions::threshold,
             "phi_akka, phi_cassandra: a peer is suspected when the estimated probability of so "
             "long a silence falls to 10^-threshold.")
-          .at_most(1000),
+          .at_most(1000)
+          .applies(in_use)
+          .only_if(
+              [](auto& c) {
+                return c.method == Method::phi_akka || c.method == Method::phi_cassandra;
+              },
+              "the method is {method}; this option is for phi_akka and phi_cassandra"),
       field("min_deviation", &DetectorOptions::min_deviation,
             "phi_akka: the lower limit of the estimated standard deviation.")
-          .at_most(one_hour),
+          .at_most(one_hour)
+          .applies(in_use, with_akka),
       field("acceptable_pause", &DetectorOptions::acceptable_pause,
             "phi_akka: a time that is added to the estimated mean.")
-          .at_most(one_hour),
+          .at_most(one_hour)
+          .applies(in_use, with_akka),
       field("margin", &DetectorOptions::margin,
             "nfd_e: how long after its expected arrival a heartbeat may come (alpha).")
-          .at_most(one_hour),
+          .at_most(one_hour)
+          .applies(in_use)
+          .only_if([](auto& c) { return c.method == Method::nfd_e; },
+                   "the method is {method}; this option is for nfd_e"),
       field("window", &DetectorOptions::window,
             "The number of recent heartbeats from which the adaptive methods estimate.")
           .at_least(1)
-          .at_most(10'000),
+          .at_most(10'000)
+          .applies(in_use)
+          .only_if([](auto& c) { return c.method != Method::fixed_timeout; },
+                   "the method is {method}; this option is for all other methods"),
       field("max_local_pause", &DetectorOptions::max_local_pause,
             "A detector that itself runs more than this late raises no new suspicion for the same "
             "time, as in Cassandra.")
           .at_least(1'000)
-          .at_most(one_hour)};
+          .at_most(one_hour)
+          .applies(in_use)};
 };
 
 class Detector {

@@ -82,28 +82,33 @@ struct FlowControl : AdmissionControl {
     if (random.below(16) == 0) max_pending = pending;
   }
 
-  static constexpr auto flow_fields =
-      Fields{field("max_batch", &FlowControl::max_batch,
+  template <class Window = Always>
+  static constexpr auto flow_fields(Window window_applies = {}) {
+    return Fields{
+               field(
+                   "max_batch", &FlowControl::max_batch,
                    "The most commands in one message. Commands accumulate only while max_in_flight "
                    "batches are unacknowledged.")
-                 .under("Throughput")
-                 .limits_capacity()
-                 .at_least(1)
-                 .at_most(1'000'000),
-             field("max_batch_bytes", &FlowControl::max_batch_bytes,
-                   "The most bytes of values in one message, which always has room for one; null "
-                   "for no limit. A replica that catches up gets entries and snapshots in pieces "
-                   "of this size, and heartbeats wait behind each.")
-                 .under("Throughput")
-                 .at_least(1),
-             field("max_in_flight", &FlowControl::max_in_flight,
-                   "How many batches may be unacknowledged. 1 waits for "
-                   "each reply, which makes batches large; more shortens the wait on slow links.")
-                 .under("Throughput")
-                 .limits_capacity()
-                 .at_least(1)
-                 .at_most(1'000'000)} +
-      admission_fields;
+                   .under("Throughput")
+                   .limits_capacity()
+                   .at_least(1)
+                   .at_most(1'000'000),
+               field("max_batch_bytes", &FlowControl::max_batch_bytes,
+                     "The most bytes of values in one message, which always has room for one; null "
+                     "for no limit. A replica that catches up gets entries and snapshots in pieces "
+                     "of this size, and heartbeats wait behind each.")
+                   .under("Throughput")
+                   .at_least(1),
+               field("max_in_flight", &FlowControl::max_in_flight,
+                     "How many batches may be unacknowledged. 1 waits for "
+                     "each reply, which makes batches large; more shortens the wait on slow links.")
+                   .under("Throughput")
+                   .limits_capacity()
+                   .at_least(1)
+                   .at_most(1'000'000)
+                   .applies(window_applies)} +
+           admission_fields;
+  }
 };
 
 // The batches that are in flight, each known by the position of its last command.

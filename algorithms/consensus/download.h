@@ -34,17 +34,22 @@ struct SnapshotData {
     covered.erase(covered.begin(), covered.end() - static_cast<std::ptrdiff_t>(trailing_entries));
   }
 
-  static constexpr auto snapshot_fields =
-      Fields{field("snapshot_size", &SnapshotData::snapshot_size,
-                   "The bytes of data in a snapshot or checkpoint, which take the time of NIC and "
-                   "disk; null: workload.value_size for each value in it.")
-                 .under("Snapshots")
-                 .at_most(1'000'000'000'000'000),
-             field("trailing_entries", &SnapshotData::trailing_entries,
-                   "How many of the entries that its snapshot or checkpoint covers a node keeps in "
-                   "memory, like hashicorp/raft's TrailingLogs. A peer that is further behind "
-                   "needs a snapshot, even if it has just got one.")
-                 .under("Snapshots")};
+  template <class Size = Always, class Trailing = Always>
+  static constexpr auto snapshot_fields(Size size_applies = {}, Trailing trailing_applies = {}) {
+    return Fields{
+        field("snapshot_size", &SnapshotData::snapshot_size,
+              "The bytes of data in a snapshot or checkpoint, which take the time of NIC and "
+              "disk; null: workload.value_size for each value in it.")
+            .under("Snapshots")
+            .at_most(1'000'000'000'000'000)
+            .applies(size_applies),
+        field("trailing_entries", &SnapshotData::trailing_entries,
+              "How many of the entries that its snapshot or checkpoint covers a node keeps in "
+              "memory, like hashicorp/raft's TrailingLogs. A peer that is further behind "
+              "needs a snapshot, even if it has just got one.")
+            .under("Snapshots")
+            .applies(trailing_applies)};
+  }
 };
 
 // Folds a part of a message whose values may have been left out, because they are too large. They

@@ -196,19 +196,6 @@ std::string ClientConfig::connect(const Peers& peers) {
   return drift_problem(peers, *group, service.max_drift);
 }
 
-void ClientConfig::notes(const Peers& peers, Notes notes) const {
-  const auto needs = [&](Operation operation, std::initializer_list<std::string_view> options) {
-    if (peers.may_be_asked(operation)) return;
-    notes.unused(options,
-                 "the workload does not ask for the operation " + std::string(name_of(operation)));
-  };
-  needs(Operation::work, {"job", "readers"});
-  if (!job.uses_store && peers.may_be_asked(Operation::work))
-    notes.within("job", job).unused({"retry_after"}, "the resource is no store");
-  needs(Operation::write, {"ephemeral"});
-  needs(Operation::acquire, {"hold_limit"});
-}
-
 std::string RedlockConfig::connect(const Peers& peers) {
   const PeerGroup* group = peers.find(servers);
   if (group == nullptr || group->options<RedisServer::Config>() == nullptr) {
@@ -236,15 +223,10 @@ std::string RedisLockConfig::connect(const Peers& peers) {
   return drift_problem(peers, peers.own(), max_drift);
 }
 
-void ServiceConfig::notes(const Peers& peers, Notes notes) const {
-  if (style != Style::consul || !peers.has_detector)
-    notes.unused({"health_check"}, "health checks need the style consul and a failure_detector");
-  if (style != Style::zookeeper) notes.unused({"tick"}, "only the style zookeeper has ticks");
+void ServiceConfig::notes(const Peers&, Notes notes) const {
   if (style == Style::zookeeper && tick > lease / 2)
     notes.add("tick_shortened", "tick",
               "is cut to half of the lease: a session of ZooKeeper lasts two ticks or more");
-  if (lease_checkpoint >= lifetime())
-    notes.unused({"lease_checkpoint"}, "a silent session ends before that");
 }
 
 std::vector<TimeoutOption> ServiceConfig::timeouts(const Peers& peers) const {

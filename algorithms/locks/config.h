@@ -108,7 +108,12 @@ struct ServiceConfig : AlgorithmConfig {
           .group_wide(),
       field("health_check", &ServiceConfig::health_check,
             "consul: a session also ends when the scenario's failure_detector, if there is one, "
-            "declares its client failed. This is Consul's check serfHealth."),
+            "declares its client failed. This is Consul's check serfHealth.")
+          .only_if(
+              [](auto& c, const Peers& peers) {
+                return c.style == Style::consul && peers.has_detector;
+              },
+              "health checks need the style consul and a failure_detector"),
       field("max_drift", &ServiceConfig::max_drift,
             "How much slower a client's clock may run than the master's. Clients shorten their "
             "leases by this share.")
@@ -124,14 +129,18 @@ struct ServiceConfig : AlgorithmConfig {
             "(tickTime). By default 2s, or half of the lease if that is less.")
           .group_wide()
           .at_least(one_millisecond)
-          .at_most(one_day),
+          .at_most(one_day)
+          .only_if([](auto& c) { return c.style == Style::zookeeper; },
+                   "only the style zookeeper has ticks"),
       field("lease_checkpoint", &ServiceConfig::lease_checkpoint,
             "How often the master logs the remaining time of a session whose renewal is overdue; "
             "at most 20 times per lease. A new master grants only that time, as with etcd's lease "
             "checkpoints. With null, it grants a whole lease.")
           .group_wide()
           .at_least(one_millisecond)
-          .at_most(one_day),
+          .at_most(one_day)
+          .only_if([](auto& c) { return c.lease_checkpoint < c.lifetime(); },
+                   "a silent session ends before that"),
       field(
           "sequential_nodes", &ServiceConfig::sequential_nodes,
           "zookeeper: the master grants no locks, and clients follow ZooKeeper's recipe for locks "
@@ -172,7 +181,8 @@ struct JobConfig {
       field("retry_after", &JobConfig::retry_after,
             "How long a job waits for a node of a store before it asks the next.")
           .at_least(one_millisecond)
-          .at_most(one_day)};
+          .at_most(one_day)
+          .only_if(&JobConfig::uses_store, "the resource is no store")};
 };
 
 inline constexpr std::string_view job_help = "The work that a job does while it holds its lock.";
@@ -203,25 +213,32 @@ struct ClientConfig : AlgorithmConfig {
   }
   bool can_reach(std::size_t goal) const override;
   std::string connect(const Peers& peers) override;
-  void notes(const Peers& peers, Notes notes) const override;
   std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
 
   static constexpr std::string_view name = "lock_client";
+  template <Operation operation>
+  static std::string why_unasked(const Peers& peers) {
+    if (peers.may_be_asked(operation)) return {};
+    return "the workload does not ask for the operation " + std::string(name_of(operation));
+  }
   static constexpr auto fields = Fields{
       field("cell", &ClientConfig::cell, "The group of lock_service nodes."),
-      field("job", &ClientConfig::job, job_help),
+      field("job", &ClientConfig::job, job_help).applies(why_unasked<Operation::work>),
       field("readers", &ClientConfig::readers,
-            "The share of jobs that take their lock in shared mode and only read the resource."),
+            "The share of jobs that take their lock in shared mode and only read the resource.")
+          .applies(why_unasked<Operation::work>),
       field("ephemeral", &ClientConfig::ephemeral,
             "Whether the files that this client writes are deleted when its session ends, "
             "like ZooKeeper's ephemeral nodes and Consul's behavior \"delete\".")
-          .group_wide(),
+          .group_wide()
+          .applies(why_unasked<Operation::write>),
       field("hold_limit", &ClientConfig::hold_limit,
             "Releases a lock that was taken with acquire if its owner has not repeated the "
             "acquire for this long; null for never.")
           .group_wide()
           .at_least(one_millisecond)
-          .at_most(one_day),
+          .at_most(one_day)
+          .applies(why_unasked<Operation::acquire>),
       field("excuse_clock_faults", &ClientConfig::excuse_clock_faults, excuse_help),
       field("bug", &ClientConfig::bug, "Runs a mutant with this bug.")};
 };

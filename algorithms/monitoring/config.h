@@ -95,9 +95,6 @@ struct PagerConfig : AlgorithmConfig {
   std::vector<Expectation> expect;
   std::string group_problem(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
-  void notes(const Peers&, Notes notes) const override {
-    if (watchdog.empty()) notes.unused({"watchdog_timeout"}, "no watchdog is named");
-  }
 
   static constexpr std::string_view name = "pager";
   static constexpr auto fields = Fields{
@@ -106,7 +103,8 @@ struct PagerConfig : AlgorithmConfig {
           .group_wide(),
       period("watchdog_timeout", &PagerConfig::watchdog_timeout,
              "How long the watchdog alert may stay away.")
-          .group_wide(),
+          .group_wide()
+          .only_if([](auto& c) { return !c.watchdog.empty(); }, "no watchdog is named"),
       field("expect", &PagerConfig::expect, "The pages that the check fault_alerted demands.")};
 };
 
@@ -123,7 +121,8 @@ struct MonitorConfig : AlgorithmConfig {
   Names targets;
   std::vector<TargetLabels> target_labels;
   Duration interval = 60_s;
-  Duration scrape_timeout = 10_s;
+  static constexpr Duration usual_scrape_timeout = 10_s;
+  Duration scrape_timeout = usual_scrape_timeout;
   Dialect dialect = Dialect::v3;
   std::vector<Rule> rules;
   std::vector<RuleFile> rule_files;
@@ -163,6 +162,8 @@ struct MonitorConfig : AlgorithmConfig {
 
   static constexpr std::string_view name = "monitor";
   static constexpr std::string_view yaml_files = "rule_files";
+  static constexpr Applies with_pager{&MonitorConfig::pager,
+                                      "no group runs pager, so nothing is paged"};
   static constexpr auto fields = Fields{
       field("targets", &MonitorConfig::targets,
             "The groups to scrape; by default all but monitors and pagers.")
@@ -171,7 +172,12 @@ struct MonitorConfig : AlgorithmConfig {
             "Further labels, such as a zone, or another job than the group's name."),
       period("interval", &MonitorConfig::interval, "The time between scrapes and evaluations."),
       period("scrape_timeout", &MonitorConfig::scrape_timeout,
-             "The wait for a target; at most half of the interval is used."),
+             "The wait for a target; at most half of the interval is used.")
+          .only_if(
+              [](auto& c) {
+                return std::min(c.scrape_timeout, usual_scrape_timeout) < c.interval / 2;
+              },
+              "a scrape waits for at most half of the interval"),
       field("dialect", &MonitorConfig::dialect, "The version of Prometheus that queries follow.")
           .under("Rules"),
       field("rules", &MonitorConfig::rules, "Alerting and recording rules, evaluated in order.")
@@ -188,17 +194,21 @@ struct MonitorConfig : AlgorithmConfig {
       field("receiver", &MonitorConfig::receiver, "The pager's group; by default the first one.")
           .under("Notifications"),
       field("route", &MonitorConfig::route, "How alerts are grouped into pages.")
-          .under("Notifications"),
+          .under("Notifications")
+          .applies(with_pager),
       field("silences", &MonitorConfig::silences, "Periods in which some alerts are muted.")
           .under("Notifications"),
       field("inhibit_rules", &MonitorConfig::inhibit_rules, "Alerts that mute other alerts.")
           .under("Notifications"),
       period("peer_timeout", &MonitorConfig::peer_timeout,
              "How long a monitor waits for each monitor before it.", 0_s)
-          .under("Notifications"),
+          .under("Notifications")
+          .only_if([](auto& c) { return c.monitors.size() != 1; },
+                   "the group has only one monitor"),
       period("retry_interval", &MonitorConfig::retry_interval,
              "The longest wait before an unacknowledged page is sent again.")
-          .under("Notifications"),
+          .under("Notifications")
+          .applies(with_pager),
       field("bug", &MonitorConfig::bug, "Runs a mutant with this bug.")};
 };
 

@@ -137,27 +137,22 @@ void MonitorConfig::notes(const Peers& peers, Notes notes) const {
   for (const PlannedRule& rule : sources.rules) {
     if (rule.origin != Origin::metrics_like) rule_notes.note_rule(rule);
   }
-  const auto note_alerts = [&](const std::string& setting, const Query& query) {
+  const auto why_no_alert = [&](const Query& query) -> std::string {
     for (const Rule& rule : sources.rules) {
-      if (!rule.alert.empty() && accept(query.root.matchers, "alertname", rule.alert)) return;
+      if (!rule.alert.empty() && accept(query.root.matchers, "alertname", rule.alert)) return {};
     }
-    notes.no_effect(
-        setting, "no rule raises an alert that " + selector_text(query.root.matchers) + " selects");
+    return "no rule raises an alert that " + selector_text(query.root.matchers) + " selects";
   };
   for (std::size_t i = 0; i < silences.size(); ++i) {
-    note_alerts("silences." + std::to_string(i), silences[i].matchers);
+    notes.no_effect("silences." + std::to_string(i), why_no_alert(silences[i].matchers));
   }
   for (std::size_t i = 0; i < inhibit_rules.size(); ++i) {
-    note_alerts("inhibit_rules." + std::to_string(i), inhibit_rules[i].source);
-    note_alerts("inhibit_rules." + std::to_string(i), inhibit_rules[i].target);
+    const std::string why = why_no_alert(inhibit_rules[i].source);
+    notes.no_effect("inhibit_rules." + std::to_string(i),
+                    why.empty() ? why_no_alert(inhibit_rules[i].target) : why);
   }
-  if (std::min(scrape_timeout, MonitorConfig{}.scrape_timeout) >= interval / 2) {
-    notes.unused({"scrape_timeout"}, "a scrape waits for at most half of the interval");
-  }
-  if (monitors.size() == 1) notes.unused({"peer_timeout"}, "the group has only one monitor");
   if (pager && rules.empty() && rule_files.empty())
     notes.add("no_rules", "rules", "is empty, so nothing is paged");
-  if (!pager) notes.unused({"route", "retry_interval"}, "no group runs pager, so nothing is paged");
 }
 
 }  // namespace ballast::monitoring

@@ -95,21 +95,6 @@ std::string ServerConfig::connect(const Peers& peers) {
   return {};
 }
 
-void DirectoryConfig::notes(const Peers& peers, Notes notes) const {
-  if (sharding != Sharding::range) notes.unused({"range_width"}, "sharding is not range");
-  if (!splits() && !balances())
-    notes.unused({"load_window"}, "no shard splits, and the placement is not least_loaded");
-  const std::string why =
-      "the placement is " + std::string(name_of(placement)) + "; this option is for ";
-  if (placement != Scheme::consistent_hashing)
-    notes.unused({"virtual_nodes"}, why + "consistent_hashing");
-  if (placement != Scheme::random && placement != Scheme::copysets)
-    notes.unused({"scatter_width"}, why + "random and copysets");
-  if (!balances()) notes.unused({"requests_per_weight"}, why + "least_loaded");
-  detector.notes(notes.within("detector", detector, DirectoryConfig{}.detector),
-                 peers.has_detector);
-}
-
 namespace {
 
 std::size_t shard_among(std::size_t shards, Sharding sharding, std::uint32_t range_width,
@@ -148,11 +133,6 @@ std::string RouterConfig::connect(const Peers& peers) {
   shards.clear();
   for (const std::string& member : peers.own().members) shards.push_back(peers.find(member)->nodes);
   return {};
-}
-
-void RouterConfig::notes(const Peers&, Notes notes) const {
-  if (sharding != Sharding::range) notes.unused({"range_width"}, "sharding is not range");
-  if (suspect_after >= timeout) notes.unused({"suspect_after"}, "the timeout comes first");
 }
 
 // A server sends its first heartbeat at once, so only the later ones follow an interval.

@@ -57,7 +57,6 @@ struct DirectoryConfig : AlgorithmConfig {
   bool can_reach(std::size_t goal) const override;
   std::string group_problem(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
-  void notes(const Peers& peers, Notes notes) const override;
   std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
 
   static constexpr std::string_view name = "shard_directory";
@@ -73,7 +72,8 @@ struct DirectoryConfig : AlgorithmConfig {
             "range: the number of keys in each initial shard. The last shard takes all the rest.")
           .group_wide()
           .at_least(1)
-          .at_most(400'000),
+          .at_most(400'000)
+          .only_if([](auto& c) { return c.sharding == Sharding::range; }, "sharding is not range"),
       field("split_keys", &DirectoryConfig::split_keys,
             "range: a shard that stores more keys than this splits in the middle; null for never.")
           .group_wide()
@@ -86,7 +86,9 @@ struct DirectoryConfig : AlgorithmConfig {
             "How often a primary reports the size and the load of its shards.")
           .group_wide()
           .at_least(1'000'000)
-          .at_most(detection::one_hour),
+          .at_most(detection::one_hour)
+          .only_if([](auto& c) { return c.splits() || c.balances(); },
+                   "no shard splits, and the placement is not least_loaded"),
       field("placement", &DirectoryConfig::placement,
             "How shards map to servers. consistent_hashing: the next servers on a ring. "
             "rendezvous: the highest hashes of shard and server. modulo: the shard's hash modulo "
@@ -104,17 +106,26 @@ struct DirectoryConfig : AlgorithmConfig {
             "consistent_hashing: the number of points that each server has on the ring.")
           .group_wide()
           .at_least(1)
-          .at_most(1'000),
+          .at_most(1'000)
+          .only_if([](auto& c) { return c.placement == Scheme::consistent_hashing; },
+                   "the placement is {placement}; this option is for consistent_hashing"),
       field("scatter_width", &DirectoryConfig::scatter_width,
             "random, copysets: the number of servers that may hold the other copies of a primary's "
             "shards. null means all servers for random, and replicas - 1 for copysets.")
           .group_wide()
           .at_least(1)
-          .at_most(1'000),
+          .at_most(1'000)
+          .only_if(
+              [](auto& c) {
+                return c.placement == Scheme::random || c.placement == Scheme::copysets;
+              },
+              "the placement is {placement}; this option is for random and copysets"),
       field(
           "requests_per_weight", &DirectoryConfig::requests_per_weight,
           "least_loaded: a shard weighs 1, and 1 more for each so many requests in a load window.")
-          .at_least(1),
+          .at_least(1)
+          .only_if(&DirectoryConfig::balances,
+                   "the placement is {placement}; this option is for least_loaded"),
       field("spares", &DirectoryConfig::spares,
             "The last so many servers start without data. The fault administer, sent to the "
             "directory, adds a server (add_voter) or drains it (remove).")
@@ -207,7 +218,6 @@ struct RouterConfig : AlgorithmConfig {
   }
   std::string group_problem(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
-  void notes(const Peers& peers, Notes notes) const override;
   // An answer takes a round trip to the shard, and one within it.
   std::vector<TimeoutOption> timeouts(const Peers&) const override {
     return {{"suspect_after", suspect_after, 2}, {"timeout", timeout, 2}};
@@ -222,12 +232,14 @@ struct RouterConfig : AlgorithmConfig {
             "range: the number of keys of each group, in the order of `members`. The last group "
             "takes all the rest.")
           .group_wide()
-          .at_least(1),
+          .at_least(1)
+          .only_if([](auto& c) { return c.sharding == Sharding::range; }, "sharding is not range"),
       field("suspect_after", &RouterConfig::suspect_after,
             "If a request has no answer after this time, later requests and retries go to the next "
             "node of its shard.")
           .at_least(1'000)
-          .at_most(detection::one_hour),
+          .at_most(detection::one_hour)
+          .only_if([](auto& c) { return c.suspect_after < c.timeout; }, "the timeout comes first"),
       field("timeout", &RouterConfig::timeout,
             "How long the router waits for an answer. The outcome is then unknown.")
           .at_least(1'000)

@@ -205,28 +205,14 @@ std::string ControllerConfig::connect(const Peers& peers) {
 }
 
 void StoreConfig::notes(const Peers& peers, Notes notes) const {
-  if (agents.empty())
-    notes.unused({"lease"}, has_workers ? "workers have this option themselves"
-                                        : "the failure_detector watches the machines");
-  if (rolling_restarts.empty())
-    notes.unused({"restart_time", "termination_grace"}, "rolling_restarts is empty");
   for (std::size_t i = 0; i < rolling_restarts.size(); ++i)
-    notes.unless_before("rolling_restarts." + std::to_string(i), rolling_restarts[i],
-                        peers.duration);
-  for (std::size_t i = 0; i < services.size(); ++i) {
-    for (std::size_t j = 0; j < services[i].updates.size(); ++j) {
-      notes.unless_before("services." + std::to_string(i) + ".updates." + std::to_string(j),
-                          services[i].updates[j].at, peers.duration);
-    }
-  }
+    notes.no_effect("rolling_restarts." + std::to_string(i),
+                    peers.why_too_late(rolling_restarts[i]));
 }
 
-void WorkerConfig::notes(const Peers&, Notes notes) const {
-  bool crashes = false;
-  for (const Service& service : services) crashes = crashes || !service.crashes_after.empty();
-  if (!crashes)
-    notes.unused({"backoff", "max_backoff", "backoff_reset"},
-                 "no service has crashes_after, so no task restarts");
+bool WorkerConfig::has_crashing_tasks() const {
+  return std::ranges::any_of(services,
+                             [](const Service& each) { return !each.crashes_after.empty(); });
 }
 
 void ControllerConfig::notes(const Peers& peers, Notes notes) const {
@@ -235,12 +221,6 @@ void ControllerConfig::notes(const Peers& peers, Notes notes) const {
       directory.empty())
     notes.add("spares_not_announced", "directory",
               "and balancer are empty, so nobody hears that a spare is in service");
-  if (!has_leases)
-    notes.unused({"grace", "startup_grace"},
-                 "the failure_detector watches the machines, in place of leases");
-  if (!has_rollouts)
-    notes.unused({"max_unavailable", "drain_time", "min_ready"},
-                 "the cluster_store has no rolling_restarts");
 }
 
 // The controller ignores a read of the leases that takes longer than its period.

@@ -24,6 +24,7 @@ struct Update {
   Duration at;
   std::optional<std::uint32_t> tasks;
   std::optional<std::uint32_t> megabytes;
+  std::string why_idle(const Peers& peers) const { return peers.why_too_late(at); }
   static constexpr std::string_view name = "update";
   static constexpr auto fields = Fields{
       field("at", &Update::at, "The time of the update, on the store's clock.")
@@ -101,6 +102,8 @@ struct StoreConfig : AlgorithmConfig {
   void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "cluster_store";
+  static constexpr Applies with_restarts{[](auto& c) { return !c.rolling_restarts.empty(); },
+                                         "rolling_restarts is empty"};
   static constexpr auto fields = Fields{
       field("machines", &StoreConfig::machines,
             "The group that the controller watches. A group that runs another algorithm than "
@@ -123,7 +126,10 @@ struct StoreConfig : AlgorithmConfig {
             "quarter of this time. A failure_detector in the scenario replaces these leases.")
           .at_least(shortest_ns)
           .at_most(longest_ns)
-          .group_wide(),
+          .group_wide()
+          .only_if([](auto& c) { return !c.has_workers; }, "workers have this option themselves")
+          .only_if([](auto& c) { return !c.agents.empty(); },
+                   "the failure_detector watches the machines"),
       field("rolling_restarts", &StoreConfig::rolling_restarts,
             "The times, on the store's clock, at which the owner asks for a restart of every "
             "machine in service, as in [\"30s\"]. Not for workers.")
@@ -132,13 +138,15 @@ struct StoreConfig : AlgorithmConfig {
             "In a restart, the time from SIGTERM to the kill; 0s kills at once.")
           .at_least(0)
           .at_most(longest_ns)
-          .group_wide(),
+          .group_wide()
+          .applies(with_restarts),
       field("restart_time", &StoreConfig::restart_time,
             "How long a machine stays down after its graceful stop. Meanwhile it refuses "
             "connections.")
           .at_least(shortest_ns)
           .at_most(longest_ns)
-          .group_wide()};
+          .group_wide()
+          .applies(with_restarts)};
 };
 
 struct WorkerConfig : AlgorithmConfig {
@@ -153,6 +161,7 @@ struct WorkerConfig : AlgorithmConfig {
   NodeId store;
   std::vector<Service> services;
 
+  bool has_crashing_tasks() const;
   Duration renewal() const { return lease / 4; }
   Duration upload_time(std::uint64_t bytes) const {
     return {static_cast<std::int64_t>(bytes * 1'000 / megabytes_per_second)};
@@ -160,9 +169,10 @@ struct WorkerConfig : AlgorithmConfig {
   Traits traits() const override { return {.inactivity_timeout = renewal()}; }
   std::string group_problem(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
-  void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "worker";
+  static constexpr Applies with_crashes{&WorkerConfig::has_crashing_tasks,
+                                        "no service has crashes_after, so no task restarts"};
   static constexpr auto fields = Fields{
       field("lease", &WorkerConfig::lease,
             "The node lease, which is renewed after a quarter of this time. The controller's grace "
@@ -172,13 +182,16 @@ struct WorkerConfig : AlgorithmConfig {
       field("backoff", &WorkerConfig::backoff,
             "The delay of a task's first restart. Each further crash doubles it.")
           .at_least(shortest_ns)
-          .at_most(longest_ns),
+          .at_most(longest_ns)
+          .applies(with_crashes),
       field("max_backoff", &WorkerConfig::max_backoff, "The longest delay of a restart.")
           .at_least(shortest_ns)
-          .at_most(longest_ns),
+          .at_most(longest_ns)
+          .applies(with_crashes),
       field("backoff_reset", &WorkerConfig::backoff_reset, "A run of this length resets the delay.")
           .at_least(shortest_ns)
-          .at_most(longest_ns),
+          .at_most(longest_ns)
+          .applies(with_crashes),
       field("megabytes_per_second", &WorkerConfig::megabytes_per_second,
             "The bandwidth with which a worker uploads volumes. Copies queue for it.")
           .at_least(1),
@@ -220,6 +233,11 @@ struct ControllerConfig : AlgorithmConfig {
   std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
 
   static constexpr std::string_view name = "controller";
+  static constexpr Applies with_leases{
+      &ControllerConfig::has_leases,
+      "the failure_detector watches the machines, in place of leases"};
+  static constexpr Applies with_rollouts{&ControllerConfig::has_rollouts,
+                                         "the cluster_store has no rolling_restarts"};
   static constexpr auto fields = Fields{
       field("monitor_period", &ControllerConfig::monitor_period,
             "How often the controller reads the leases and asks the failure_detector, if any. Must "
@@ -231,12 +249,14 @@ struct ControllerConfig : AlgorithmConfig {
             "A machine is unknown if no renewal was seen for longer than this.")
           .at_least(shortest_ns)
           .at_most(longest_ns)
-          .group_wide(),
+          .group_wide()
+          .applies(with_leases),
       field("startup_grace", &ControllerConfig::startup_grace,
             "The same for a machine that has not yet renewed its lease.")
           .at_least(shortest_ns)
           .at_most(longest_ns)
-          .group_wide(),
+          .group_wide()
+          .applies(with_leases),
       field("toleration", &ControllerConfig::toleration,
             "How long a machine is unknown before it is evicted.")
           .at_least(0)
@@ -273,18 +293,21 @@ struct ControllerConfig : AlgorithmConfig {
             "The disruption budget: a rolling restart drains a machine only if no more than this "
             "many are then unavailable, for any reason.")
           .at_least(1)
-          .group_wide(),
+          .group_wide()
+          .applies(with_rollouts),
       field("drain_time", &ControllerConfig::drain_time,
             "How long a machine is disabled before its restart, like a preStop hook that sleeps.")
           .at_least(0)
           .at_most(longest_ns)
-          .group_wide(),
+          .group_wide()
+          .applies(with_rollouts),
       field("min_ready", &ControllerConfig::min_ready,
             "How long a restarted machine must run before it is ready: it then gets requests, and "
             "the next machine may restart.")
           .at_least(0)
           .at_most(longest_ns)
-          .group_wide()};
+          .group_wide()
+          .applies(with_rollouts)};
 };
 
 }  // namespace ballast::recovery

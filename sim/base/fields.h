@@ -29,11 +29,29 @@ struct FieldSpec {
   std::string_view example = {};
 };
 
+// A condition under which an option has an effect; sim/protocol/notes.h has the rules.
+template <class Test>
+struct Applies {
+  Test test;
+  std::string_view why_not;
+};
+template <class Test>
+Applies(Test, std::string_view) -> Applies<Test>;
+
+// A field keeps its conditions in its type, so only the code that asks for them compiles them.
+struct Always {};
+template <class First, class Second>
+struct Both {
+  First first;
+  Second second;
+};
+
 // Describes a member of type T in struct S.
-template <class S, class T>
+template <class S, class T, class Conditions = Always>
 struct Field : FieldSpec {
   using Type = T;
   T S::* member;
+  [[no_unique_address]] Conditions conditions = {};
 
   // An extreme bound moves in by one, so that it differs from "no bound given": a duration may be
   // negative, and a ratio above 1, only where a bound says so (see read.h).
@@ -78,6 +96,21 @@ struct Field : FieldSpec {
     Field f = *this;
     f.example = json;
     return f;
+  }
+  // The option has an effect only if all these conditions hold. The first that fails gives the
+  // note.
+  template <class First, class... Rest>
+  constexpr auto applies(First first, Rest... rest) const {
+    const Field<S, T, Both<Conditions, First>> f{*this, member, {conditions, first}};
+    if constexpr (sizeof...(rest) == 0) {
+      return f;
+    } else {
+      return f.applies(rest...);
+    }
+  }
+  template <class Test>
+  constexpr auto only_if(Test test, std::string_view why_not) const {
+    return applies(Applies<Test>{test, why_not});
   }
 };
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <string>
 #include <string_view>
 
 #include "sim/base/describe.h"
@@ -16,6 +17,7 @@ namespace ballast {
 struct ClockJump {
   Selector nodes;
   Duration by;
+  std::string why_idle() const { return by == Duration{} ? "by is 0" : ""; }
   static constexpr std::string_view name = "clock_jump";
   static constexpr FaultProperties properties{
       .hits_machine = true, .instant = true, .phrase = "{}'s clock jumped"};
@@ -47,6 +49,7 @@ struct ClockStrobe {
   Selector nodes;
   Duration by = 1_s;
   Duration period = 100_ms;
+  std::string why_idle() const { return by == Duration{} ? "by is 0" : ""; }
   static constexpr std::string_view name = "clock_strobe";
   static constexpr FaultProperties properties{.hits_machine = true};
   static constexpr std::string_view doc =
@@ -76,6 +79,7 @@ struct ClockFreeze {
 struct LateTimers {
   Selector nodes;
   Distribution delay = Distribution::uniform({}, 100_ms);
+  std::string why_idle() const { return delay == Distribution{} ? "delay is 0" : ""; }
   static constexpr std::string_view name = "late_timers";
   static constexpr FaultProperties properties{.hits_machine = true};
   static constexpr std::string_view doc =

@@ -108,15 +108,25 @@ struct Swizzle {
       "Clogs some nodes one after the other and unclogs them in a different order, to test unusual "
       "orders of recovery. Each node is clogged with probability `share`, from a random time in "
       "the first half of `over` to a random time in the second half. Modelled on FoundationDB.";
+  static constexpr Applies without_spans{
+      [](auto& c, const FaultFacts& facts) { return !c.spans || facts.is_recorded; },
+      "spans lists every clog"};
   static constexpr auto fields =
-      Fields{field("nodes", &Swizzle::nodes, "The nodes to choose from."),
+      Fields{field("nodes", &Swizzle::nodes, "The nodes to choose from.").applies(without_spans),
              field("over", &Swizzle::over, "The total duration; the fault then ends by itself.")
-                 .at_least(2),
-             field("share", &Swizzle::share, "The probability that a node is clogged."),
+                 .at_least(2)
+                 .only_if(
+                     [](auto& c, const FaultFacts& facts) {
+                       return !c.spans || facts.is_recorded || !facts.has_for;
+                     },
+                     without_spans.why_not),
+             field("share", &Swizzle::share, "The probability that a node is clogged.")
+                 .applies(without_spans),
              field("pairs", &Swizzle::pairs,
                    "The number of random directed links between the nodes that are also clogged, "
                    "each for a random interval within `over`.")
-                 .at_most(10'000),
+                 .at_most(10'000)
+                 .applies(without_spans),
              field("spans", &Swizzle::spans,
                    "Explicit clogs instead of random ones. Runs record them for replay.")};
   Duration own_duration() const { return over; }

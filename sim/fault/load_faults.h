@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "sim/base/describe.h"
@@ -31,6 +32,7 @@ struct DoubleSubmit {
   Ratio share{1, 2};
   Selector clients = Selector::group("client");
   SecondServer to = SecondServer::next;
+  std::string why_idle() const { return share.is_zero() ? "share is 0" : ""; }
   static constexpr std::string_view name = "double_submit";
   static constexpr FaultProperties properties{.needs = FaultNeeds::clients};
   static constexpr std::string_view doc =

@@ -32,17 +32,30 @@ struct Crash {
       "The nodes go down and lose their volatile state and their unflushed records. With a "
       "duration, they then restart from their durable records, unless another fault keeps them "
       "down. Without one, they stay down until a restart.";
+  static constexpr Applies with_power_loss{
+      [](auto& c) { return !c.refuse; },
+      "a kill keeps all that was written; remove \"refuse\" for a power loss"};
   static constexpr auto fields = Fields{
       field("nodes", &Crash::nodes, "The nodes to crash.").needed(),
       field("unflushed", &Crash::unflushed,
             "The unflushed records that survive: none (lost), a random prefix, a random subset up "
-            "to its first gap, or all."),
+            "to its first gap, or all.")
+          .applies(with_power_loss),
       field("torn", &Crash::torn,
             "Whether the first lost record is a torn write: no; detected (its checksum fails); or "
-            "undetected (it is recovered with a changed field, which is outside the fault model)."),
+            "undetected (it is recovered with a changed field, which is outside the fault model).")
+          .applies(with_power_loss)
+          .only_if(
+              [](auto& c, const FaultFacts& facts) {
+                return c.unflushed != Unflushed::all || facts.is_recorded;
+              },
+              "all unflushed records survive"),
       field("stagger", &Crash::stagger,
             "Each node crashes at a random time within this interval; 0s crashes all at once.")
-          .at_least(0),
+          .at_least(0)
+          .only_if([](auto& c,
+                      const FaultFacts& facts) { return c.offsets.empty() || facts.is_recorded; },
+                   "offsets gives the times"),
       field("offsets", &Crash::offsets,
             "The delay of each node's crash, in ascending order of the nodes. Random by default; "
             "runs record the delays for replay."),
@@ -106,7 +119,9 @@ struct CrashLoop {
       field("nodes", &CrashLoop::nodes, "The nodes to crash.").needed(),
       field("times", &CrashLoop::times, "The number of crashes.").at_least(1).at_most(100'000),
       field("down", &CrashLoop::down, "The downtime after each crash.").at_least(1),
-      field("up", &CrashLoop::up, "The uptime between crashes.").at_least(1),
+      field("up", &CrashLoop::up, "The uptime between crashes.")
+          .at_least(1)
+          .only_if([](auto& c) { return c.times > 1; }, "times is 1"),
       field("keep_memory", &CrashLoop::keep_memory, "As for `crash`.")};
 };
 
@@ -237,6 +252,7 @@ struct FailRequests {
   Ratio share{1, 1};
   bool after_work = false;
   bool probes = false;
+  std::string why_idle() const { return share.is_zero() ? "share is 0" : ""; }
   static constexpr std::string_view name = "fail_requests";
   static constexpr FaultProperties properties{
       .hits_machine = true, .ability = Ability::gray_failures, .phrase = "{} answered with errors"};
@@ -280,7 +296,8 @@ struct Rollback {
   static constexpr auto fields = Fields{
       field("nodes", &Rollback::nodes, "The affected nodes.").needed(),
       field("share", &Rollback::share, "The share of durable records that is lost, newest first.")
-          .at_most(1),
+          .at_most(1)
+          .only_if([](auto& c) { return !c.records; }, "records replaces it"),
       field("records", &Rollback::records, "The number of lost records, instead of a share."),
       field("bounded", &Rollback::bounded,
             "Whether to spare nodes so that a run damages at most a minority.")};

@@ -20,9 +20,10 @@ enum class FaultNeeds : std::uint8_t {
   clients,         // The fault acts on clients, so a diagnosis does not blame a server for it.
 };
 
-// Two more properties depend on a fault's options, so a kind that has them defines a function:
+// Three more properties depend on a fault's options, so a kind that has them defines a function:
 //   - is_outside_fault_model() says whether it breaks the algorithms' assumptions about disks.
 //   - own_duration() returns the time after which it ends by itself.
+//   - why_idle() says why it does nothing, even to nodes that have its ability.
 struct FaultProperties {
   // The fault acts on the process, the disk or the clock of its `nodes`, and not on their links.
   bool hits_machine = false;
@@ -34,6 +35,13 @@ struct FaultProperties {
   bool limits_throughput = false;   // The fault caps the request rate that the system can serve.
   // Says what happened, with {} for the nodes. The default is: the fault "wipe" hit {}.
   std::string_view phrase = {};
+};
+
+// The context of the conditions of a fault's options; see sim/protocol/notes.h.
+struct FaultFacts {
+  // A recorded fault keeps the options from which it has drawn, beside what it drew.
+  bool is_recorded = false;
+  bool has_for = false;
 };
 
 }  // namespace ballast

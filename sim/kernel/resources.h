@@ -33,6 +33,7 @@ struct CpuSpec {
       "The CPU of each server. Messages and timers wait in one queue. A step occupies a core "
       "for the sum of its costs, and its records and messages leave when it ends.";
   static constexpr std::string_view example = R"({"receive": "20us"})";
+  static constexpr Applies with_costs{&CpuSpec::has_costs, "every cost of a step is 0"};
   static constexpr auto fields = Fields{
       field("receive", &CpuSpec::receive, "The cost of each message from another node."),
       field("send", &CpuSpec::send, "The cost of each message to another node."),
@@ -50,19 +51,23 @@ struct CpuSpec {
             "batch share system calls; null for the same cost."),
       field("refuse", &CpuSpec::refuse,
             "The whole cost of a request that is refused before the queue; null for a tenth of "
-            "`receive`. A busy CPU pays for at most ten refusals between two steps."),
+            "`receive`. A busy CPU pays for at most ten refusals between two steps.")
+          .applies(with_costs),
       field("cores", &CpuSpec::cores,
             "How many steps can run at once. Steps still begin and end in order. Most consensus "
             "libraries are one loop.")
           .at_least(1)
-          .at_most(1'024),
+          .at_most(1'024)
+          .applies(with_costs),
       field("queue", &CpuSpec::queue,
             "How many requests may wait, and how many other messages. Further requests are "
             "refused, and further messages are dropped. Timers always find room.")
-          .at_least(1),
+          .at_least(1)
+          .applies(with_costs),
       field("overtake_after", &CpuSpec::overtake_after,
             "A timer or a message of a peer that has waited this long goes before the requests of "
-            "clients; null keeps the order of arrival.")};
+            "clients; null keeps the order of arrival.")
+          .applies(with_costs)};
 };
 
 struct NicSpec {
@@ -73,13 +78,20 @@ struct NicSpec {
       "The NIC of each server. Datagrams leave one after the other, and TCP connections "
       "share it equally. A message has 8 bytes for each number in it, and the workload's "
       "value_size for each value.";
-  static constexpr auto fields =
-      Fields{field("bandwidth", &NicSpec::bandwidth, "The outgoing bandwidth; null for no limit."),
-             field("backlog", &NicSpec::backlog,
-                   "Admission control: the node refuses requests while the NIC needs longer than "
-                   "this to send what waits for it; null for no limit. Over TCP, no peer counts "
-                   "for more than the least delayed of those that got the latest request, so a "
-                   "replica that catches up is no overload.")};
+  static constexpr auto fields = Fields{
+      field("bandwidth", &NicSpec::bandwidth, "The outgoing bandwidth; null for no limit."),
+      field("backlog", &NicSpec::backlog,
+            "Admission control: the node refuses requests while the NIC needs longer than "
+            "this to send what waits for it; null for no limit. Over TCP, no peer counts "
+            "for more than the least delayed of those that got the latest request, so a "
+            "replica that catches up is no overload.")
+          .only_if(&NicSpec::bandwidth, "the NIC has no bandwidth, so nothing waits for it")};
+};
+
+// The context of the conditions of DiskSpec; see sim/protocol/notes.h.
+struct DiskFacts {
+  std::string why_unwritten;  // empty if some node writes to the disk
+  bool is_delayed = false;    // by a fault
 };
 
 struct DiskSpec {
@@ -94,12 +106,20 @@ struct DiskSpec {
   static constexpr std::string_view example = R"({"flush": "2ms"})";
   static constexpr auto fields = Fields{
       field("flush", &DiskSpec::flush, "How long a flush takes; 0s flushes at once.")
-          .for_example(R"("2ms")"),
+          .for_example(R"("2ms")")
+          .applies(&DiskFacts::why_unwritten),
       field("bandwidth", &DiskSpec::bandwidth,
-            "Adds the time for the bytes of its records to each flush; null adds none."),
+            "Adds the time for the bytes of its records to each flush; null adds none.")
+          .applies(&DiskFacts::why_unwritten),
       field("group_commit", &DiskSpec::group_commit,
             "Whether a flush covers all records that were written before it began. Otherwise each "
-            "step that writes has a flush of its own.")};
+            "step that writes has a flush of its own.")
+          .applies(&DiskFacts::why_unwritten)
+          .only_if(
+              [](auto& disk, const DiskFacts& facts) {
+                return disk.flush.max() > Duration{} || disk.bandwidth || facts.is_delayed;
+              },
+              "a flush takes no time; set flush")};
 };
 
 BALLAST_ENUM(Activity, receiving, sending, applying, refusing);

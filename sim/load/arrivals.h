@@ -100,23 +100,29 @@ struct Replay {
       "HAProxy, nginx or Envoy, or of a CSV file with "
       "a header and these columns: at or at_ns; optionally service or "
       "service_ns, key and server.";
+  static constexpr Applies while_reading{[](auto&) { return false; },
+                                         "it says how to read a file, and requests names none"};
   static constexpr auto fields = Fields{
       field("requests", &Replay::requests,
             "The requests, in time order, or the name of their file.")
           .needed(),
       field("key", &Replay::key,
             "The key that is taken from an access log: the path, the path with its query, "
-            "the client's address, or nothing."),
+            "the client's address, or nothing.")
+          .applies(while_reading),
       field("workers", &Replay::workers,
             "How many requests each recorded server served at once. If given, the time that a "
             "request waited for a worker is taken out of its service time when the file is read.")
-          .at_least(1),
+          .at_least(1)
+          .applies(while_reading),
       field("servers", &Replay::servers,
             "Only the lines of an access log that name one of these count: backends of HAProxy, or "
-            "addresses as nginx logs them. By default all lines count."),
+            "addresses as nginx logs them. By default all lines count.")
+          .applies(while_reading),
       field("formats", &Replay::formats,
             "The formats of an access log, as in nginx's log_format, HAProxy's log-format or "
-            "Envoy's format strings. JSON and the standard formats need none.")};
+            "Envoy's format strings. JSON and the standard formats need none.")
+          .applies(while_reading)};
   std::string problem() const;
   // Returns the service times of the requests that have one, in ascending order.
   SharedList<Duration> service_times() const;

@@ -85,6 +85,32 @@ Workload Workload::for_template() {
   return workload;
 }
 
+std::string Workload::why_no_request_is_drawn() const {
+  if (!script) return {};
+  return test_template ? "the script lists every start" : "the script lists every request";
+}
+
+std::string Workload::why_no_time_is_drawn() const {
+  return jobs.recorded_count() > 0 ? jobs.recording() + " gives the time of every request" : "";
+}
+
+// Beside a script, `keys` gets a note of its own.
+std::string Workload::why_no_key_is_drawn() const {
+  if (script) return {};
+  if (operations.propose > 0 && operations.propose == operations.total())
+    return "propose takes no key";
+  return has_fresh_keys() ? "write_once and append choose their own keys" : "";
+}
+
+std::string Workload::why_no_popularity() const {
+  if (jobs.recorded_count() > 0) return {};
+  if (keys == 1) return "keys is 1";
+  const auto* replay = std::get_if<Replay>(&arrivals);
+  const auto has_key = [](const ReplayedRequest& each) { return each.key.has_value(); };
+  if (replay == nullptr || !std::ranges::all_of(replay->requests, has_key)) return {};
+  return "every replayed request has its key";
+}
+
 std::uint64_t OperationMix::built_in_total() const {
   std::uint64_t sum = total();
   for (const auto& [operation, weight] : custom) sum -= weight;
@@ -129,7 +155,7 @@ std::string Workload::problem() const {
 bool read(const Value& v, Workload& out, Reader& r, const Limits&) {
   ObjectReader object(v, r);
   read_template(v, object, out, r);
-  Workload::fields.each([&]<class T>(const Field<Workload, T>& field) {
+  Workload::fields.each([&]<class T, class C>(const Field<Workload, T, C>& field) {
     object.read_member(field, &(out.*field.member), &read_erased<T>);
   });
   for (const JobModelInfo& model : job_models()) {

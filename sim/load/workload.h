@@ -131,6 +131,8 @@ struct ChosenJobModel {
   std::string_view name() const { return info == nullptr ? std::string_view() : info->name; }
   // Returns "workload.NAME", by which messages refer to the model's options.
   std::string path() const { return "workload." + std::string(name()); }
+  // Returns the option that holds the recorded requests, as seen from the workload.
+  std::string recording() const { return std::string(name()) + "." + std::string(info->recording); }
   std::size_t recorded_count() const { return info == nullptr ? 0 : (*this)->recorded_count(); }
 };
 
@@ -172,6 +174,17 @@ struct TestTemplate {
       field("awaits_setup", &TestTemplate::awaits_setup,
             "For a template: whether it begins with the message antithesis_setup, or when all "
             "servers are ready. With null, a trial start shows whether that message comes.")};
+};
+
+// The context of the conditions of Workload; see sim/protocol/notes.h.
+struct WorkloadFacts {
+  bool has_reads = false;
+  bool has_jobs = false;
+  bool has_one_worker = false;  // The clients send only jobs, and the target has one node.
+  bool has_one_server = false;
+  bool has_dialect = false;
+  bool has_pinned_clients = false;
+  bool counts_bytes = false;  // A CPU, a NIC, a disk or a link takes time for each byte.
 };
 
 struct Workload {
@@ -221,6 +234,7 @@ struct Workload {
   bool has_retries_off() const {
     return !retry_after || *retry_after >= timeout || (retry_budget && retry_budget->is_zero());
   }
+  bool draws_only_jobs() const { return !script && operations.work == operations.total(); }
   // Returns whether updates keep moving to unused keys, instead of choosing among `keys`.
   bool has_fresh_keys() const { return write_once || operations.append > 0; }
   // Returns whether the requests would end even if the run went on forever.
@@ -235,10 +249,32 @@ struct Workload {
     return script || (stop && *stop <= at - Time{}) || std::holds_alternative<Replay>(arrivals) ||
            jobs.recorded_count() > 0;
   }
+  // These return why the workload makes no such choice, or an empty string if it does.
+  std::string why_no_request_is_drawn() const;
+  std::string why_no_time_is_drawn() const;
+  std::string why_no_key_is_drawn() const;
+  std::string why_no_popularity() const;
   // Returns why the options are invalid, or an empty string if they are valid.
   std::string problem() const;
   static constexpr std::string_view name = "workload";
   static constexpr std::string_view example = R"({"clients": 3, "arrivals": {"poisson": "50/s"}})";
+  static constexpr auto without_script = &Workload::why_no_request_is_drawn;
+  static constexpr Applies with_reads{&WorkloadFacts::has_reads, "the clients do not read"};
+  static constexpr Applies with_servers{
+      [](const WorkloadFacts& facts) { return !facts.has_one_server; }, "there is only one server"};
+  static constexpr Applies with_free_clients{[](auto& c, auto& facts) {
+                                               return !facts.has_pinned_clients ||
+                                                      !facts.has_reads || c.script;
+                                             },
+                                             "a client of this protocol keeps to one node"};
+  static constexpr Applies with_retries{&Workload::retry_after,
+                                        "retry_after is null, so no client retries"};
+  static constexpr Applies with_attempts{
+      [](auto& c) { return !c.retry_after || c.attempts > 1 || !c.draws_only_jobs(); },
+      "a job is retried only if attempts is above 1"};
+  static constexpr Applies before_timeout{
+      [](auto& c) { return c.retry_after < c.timeout; },
+      "a client gives up at its timeout of {timeout}, before the first retry"};
   static constexpr auto fields = Fields{
       field("clients", &Workload::clients, "The number of clients, named c1, c2 and so on.")
           .at_least(1)
@@ -247,7 +283,8 @@ struct Workload {
           "target", &Workload::target,
           "The group of nodes that receives the requests; by default the scenario's first group."),
       field("arrivals", &Workload::arrivals, "The arrival process of requests.")
-          .for_example(R"({"poisson": "50/s"})"),
+          .for_example(R"({"poisson": "50/s"})")
+          .applies(without_script, &Workload::why_no_time_is_drawn),
       field("load", &Workload::load,
             "The offered load as a share of the endpoints' capacity, such as \"90%\". Replaces the "
             "arrival rate when the scenario is read; ballast validate shows the result.")
@@ -262,21 +299,27 @@ struct Workload {
       field("spread_reads", &Workload::spread_reads,
             "Whether reads go to all servers round-robin instead of to the server that answered "
             "last. For algorithms with follower reads.")
-          .under("Reads"),
+          .under("Reads")
+          .applies(with_reads, with_servers),
       field("sticky", &Workload::sticky,
             "Whether a client stays with its server until that server redirects it, or a request "
             "times out. Retries still go to other servers. This exposes a deposed leader that goes "
             "on answering. Without it, each job for endpoints, balancers or programs goes to a "
             "random one.")
-          .under("Retries and routing"),
+          .under("Retries and routing")
+          .only_if([](const WorkloadFacts& facts) { return !facts.has_one_worker; },
+                   "the target has only one node")
+          .applies(with_servers, with_free_clients),
       field("read_back", &Workload::read_back,
             "Whether a client that has changed a key, or has read a new value, at once reads the "
             "key from every server, or from five of a larger group. These reads add to the load.")
-          .under("Reads"),
+          .under("Reads")
+          .applies(with_reads, without_script, with_free_clients),
       field("write_once", &Workload::write_once,
             "Whether each write goes to a new key, so that no later write hides its loss. Reads "
             "prefer recent keys. Replaces keys and popularity.")
-          .under("Reads"),
+          .under("Reads")
+          .applies(without_script),
       field("final_reads", &Workload::final_reads,
             "Makes each client read all keys that it has tried to change, from one server after "
             "the other. Random requests pause meanwhile.")
@@ -285,19 +328,26 @@ struct Workload {
             "Whether each client, after any restart of a node, first reads all keys that it has "
             "tried to change, so that no later write hides a loss. These reads take the place of "
             "random requests, and are repeated until they succeed.")
-          .under("Reads"),
+          .under("Reads")
+          .applies(with_reads, without_script)
+          .only_if([](auto& c) { return c.recorded_count() == 0; },
+                   "the recording lists every request"),
       field("keys", &Workload::keys,
             "How many keys there are; by default as many as a recording needs.")
           .for_example("1000")
           .at_least(1)
-          .at_most(max_keys),
+          .at_most(max_keys)
+          .applies(&Workload::why_no_key_is_drawn),
       field("popularity", &Workload::popularity, "How often each key is chosen.")
-          .for_example(R"({"zipf": 0.99})"),
+          .for_example(R"({"zipf": 0.99})")
+          .applies(without_script, &Workload::why_no_key_is_drawn, &Workload::why_no_popularity),
       field("value_size", &Workload::value_size,
             "The bytes of each value that is written, read, proposed or queued, and of each job. "
             "They count in cpu.per_byte and in the bandwidths of NICs, disks and links.")
           .for_example("1024")
-          .at_most(1'000'000'000),
+          .at_most(1'000'000'000)
+          .only_if(&WorkloadFacts::counts_bytes,
+                   "bytes cost nothing; set cpu.per_byte, nic.bandwidth or disk.bandwidth"),
       field("fan_out", &Workload::fan_out,
             "The number of parallel requests per job (operation work), each of a random size. The "
             "job is done when all are done, and fails if any fails.")
@@ -315,28 +365,41 @@ struct Workload {
             "The time after which a client retries an unanswered request, at another server if "
             "possible. With null, neither clients nor links repeat a request. Retries of jobs "
             "(operation work) are limited by attempts.")
-          .at_least(1),
+          .at_least(1)
+          .applies(with_attempts, before_timeout),
       field("attempts", &Workload::attempts,
             "The maximum number of attempts for a job (operation work), one per retry_after. "
             "Servers execute every attempt.")
           .at_least(1)
-          .at_most(1'000),
+          .at_most(1'000)
+          .only_if(&WorkloadFacts::has_jobs,
+                   "this option is for jobs, and the clients do not ask for the operation work")
+          .applies(with_retries),
       field("retry_budget", &Workload::retry_budget,
             "A client's retries as a share of its operations, with bursts of up to ten; null for "
             "no limit.")
-          .under("Retries and routing"),
+          .under("Retries and routing")
+          .applies(with_retries, with_attempts, before_timeout),
       field("backoff", &Workload::backoff,
             "A further wait before each retry that retry_after has made due; null for none.")
-          .under("Retries and routing"),
+          .under("Retries and routing")
+          .applies(with_retries, with_attempts, before_timeout),
       field("propagate_deadline", &Workload::propagate_deadline,
             "Whether each attempt of a job says how much of the timeout is left, so that endpoints "
             "drop it once the client has given up.")
-          .under("Retries and routing"),
+          .under("Retries and routing")
+          .only_if(
+              [](auto& c, const WorkloadFacts& facts) {
+                return facts.has_jobs && !c.jobs && !facts.has_dialect;
+              },
+              "only plain jobs for simulated servers carry a deadline"),
       field("start", &Workload::start,
             "The time at which requests start. With real servers, the default is the time at which "
-            "they are ready."),
+            "they are ready.")
+          .applies([](auto& c) { return c.jobs ? "" : c.why_no_request_is_drawn(); }),
       field("stop", &Workload::stop,
-            "The time at which requests stop; null for the end of the run.")};
+            "The time at which requests stop; null for the end of the run.")
+          .applies(without_script)};
 };
 bool read(const Value& v, Workload& out, Reader& r, const Limits& limits = {});
 void write_json(JsonWriter& w, const Workload& v);

@@ -207,7 +207,7 @@ class AlgorithmConfig {
   // Returns the groups that a request depends on. Validation refuses cycles among them, and results
   // show each as a tier. The names refer to these options, and variants must not change them.
   virtual std::vector<Callee> callees() const { return {}; }
-  // Names the options that have no effect, given the other options and groups. Follows connect().
+  // Adds the notes that do not follow from the conditions of fields (notes.h). Follows connect().
   virtual void notes(const Peers& peers, Notes notes) const;
   // The timeouts that get a note if the scenario's round trips outlast them. By default this is
   // Traits::election_timeout, as the option `election_timeout`. Follows connect().

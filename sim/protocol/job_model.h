@@ -81,7 +81,6 @@ class JobModel {
   // part of an answer, and from there to the last.
   virtual std::optional<Duration> stream_objective() const { return std::nullopt; }
   virtual Duration allowed_rest(const Command& /*job*/) const { return {}; }
-  virtual void notes(Notes notes) const = 0;
 };
 
 // A job model without its type.
@@ -90,6 +89,7 @@ struct JobModelInfo {
   std::string_view example;    // of its options, as JSON
   std::string_view recording;  // the option that lists recorded requests, or names a file of them
   ConfigSpec config;
+  NoteUnused note_unused = nullptr;
   const JobModel& (*view)(const std::any& config) = nullptr;
   // Returns the requests of the file as the value of that option, and reports its mistakes.
   Value (*import)(RecordingFile& file) = nullptr;
@@ -105,8 +105,8 @@ struct RegisterJobModel {
     const auto view = [](const std::any& config) -> const JobModel& {
       return *std::any_cast<Model>(&config);
     };
-    register_job_model({Model::name, Model::example, Model::recording, config_spec<Model>(), view,
-                        &Model::import});
+    register_job_model({Model::name, Model::example, Model::recording, config_spec<Model>(),
+                        &note_unused_in<Model>, view, &Model::import});
   }
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/sentence.h"
 #include "sim/protocol/host/registry.h"
 
 namespace ballast {
@@ -21,6 +22,10 @@ std::vector<NodeId> Peers::members() const {
     if (group.is_member) all.insert(all.end(), group.nodes.begin(), group.nodes.end());
   }
   return all;
+}
+
+std::string Peers::why_too_late(Duration at) const {
+  return at < duration ? "" : formatted("it begins at {}, and the duration is {}", at, duration);
 }
 
 bool Peers::may_be_asked(Operation operation) const {

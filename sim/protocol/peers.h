@@ -74,12 +74,13 @@ struct Peers {
   // connect() before a run.
   std::shared_ptr<const std::vector<std::string>> key_names = {};
   bool has_detector = false;  // the scenario has a failure_detector
-  // The following are set for notes() only.
+  // The following are set only for notes() and for the conditions of fields (notes.h).
   Duration duration = Duration::max();      // of the scenario
   std::string_view job_model = {};          // of the workload; empty for none
   std::vector<Operation> never_asked = {};  // no client or group asks the own group for these
   std::uint32_t clients = 0;
   bool has_tcp = false;
+  bool borrows_verdicts = false;      // The failure_detector replaces the own group's detector.
   bool has_one_key = false;           // All requests that the workload draws have the same key.
   bool gets_retried_updates = false;  // from the clients
   bool has_slow_disk = false;         // a flush of the own group takes longer than a message
@@ -91,6 +92,8 @@ struct Peers {
   // The member list of the own group's nodes, ascending.
   std::vector<NodeId> members() const;
   bool may_be_asked(Operation operation) const;
+  // Explains that the scenario's duration is over at this time; returns "" if it is not.
+  std::string why_too_late(Duration at) const;
   // Null if no group has this name.
   const PeerGroup* find(std::string_view name) const;
   // Null unless exactly one group has options of this type.

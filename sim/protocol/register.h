@@ -43,6 +43,7 @@ class Register {
             .events = P::events,
             .timers = timers,
             .config = config_spec<Config>(),
+            .note_unused = &note_unused_in<Config>,
             .view = &view,
             .make = &make,
             .connects = !std::same_as<decltype(&Config::connect), decltype(&NoConfig::connect)>,

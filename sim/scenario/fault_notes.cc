@@ -11,7 +11,7 @@
 namespace ballast {
 namespace {
 
-// Explains why a fault cannot act; returns an empty string if it may.
+// Explains why the rest of the scenario keeps a fault from acting; returns "" if it does not.
 class IdleFault {
  public:
   explicit IdleFault(const Scenario& s) : s_(s) {}
@@ -49,16 +49,6 @@ class IdleFault {
     };
     const bool is_idle = slow.factor && !slow.service && !may_hit(slow.nodes, has_costs);
     return is_idle ? "its nodes have no cpu costs for the factor to multiply" : "";
-  }
-  std::string of(const FailRequests& failure) const {
-    return failure.share.is_zero() ? "share is 0" : "";
-  }
-  std::string of(const ClockJump& jump) const { return jump.by == Duration{} ? "by is 0" : ""; }
-  std::string of(const ClockStrobe& strobe) const {
-    return strobe.by == Duration{} ? "by is 0" : "";
-  }
-  std::string of(const LateTimers& timers) const {
-    return timers.delay == Distribution{} ? "delay is 0" : "";
   }
 
   std::string of(const Administer& order) const {
@@ -104,7 +94,7 @@ class IdleFault {
     if (!may_hit_client(twice.clients)) return "it names no client";
     if (const ClientDialect* dialect = s_.dialect())
       return "a client of " + std::string(dialect->name()) + " sends each request once";
-    return twice.share.is_zero() ? "share is 0" : "";
+    return {};
   }
 
   static bool has_role(const Selector& selector) {
@@ -211,31 +201,6 @@ void note_coinciding_targets(const Scenario& s, Role role, const Notes& notes) {
                       *first, word, word));
 }
 
-// Notes the options that another option of the same fault leaves without an effect. A recorded
-// fault keeps the options from which it has drawn, beside what it drew.
-void note_overridden_options(const Scenario& s, const Fault& fault, const std::string& path,
-                             const Notes& notes) {
-  const bool is_recorded = fault.after_event || s.has_random_faults;
-  if (const auto* crash = fault.action.get_if<Crash>()) {
-    const Notes own = notes.within(path, *crash);
-    if (crash->refuse)
-      own.unused({"unflushed", "torn"},
-                 "a kill keeps all that was written; remove \"refuse\" for a power loss");
-    else if (crash->unflushed == decltype(crash->unflushed)::all && !is_recorded)
-      own.unused({"torn"}, "all unflushed records survive");
-    if (!crash->offsets.empty() && !is_recorded) own.unused({"stagger"}, "offsets gives the times");
-  } else if (const auto* swizzle = fault.action.get_if<Swizzle>()) {
-    if (!swizzle->spans || is_recorded) return;
-    notes.within(path, *swizzle).unused({"nodes", "share", "pairs"}, "spans lists every clog");
-    if (fault.lasts) notes.within(path, *swizzle).unused({"over"}, "spans lists every clog");
-  } else if (const auto* loop = fault.action.get_if<CrashLoop>(); loop && loop->times == 1) {
-    notes.within(path, *loop).unused({"up"}, "times is 1");
-  } else if (const auto* rollback = fault.action.get_if<Rollback>();
-             rollback && rollback->records) {
-    notes.within(path, *rollback).unused({"share"}, "records replaces it");
-  }
-}
-
 }  // namespace
 
 std::string why_lacking(Ability ability) {
@@ -266,25 +231,29 @@ void note_faults(const Scenario& s, const Notes& notes) {
   for (const Role role : {Role::follower, Role::any}) note_coinciding_targets(s, role, notes);
   IdleFault idle(s);
   for (std::size_t i = 0; i < s.faults.size(); ++i) {
-    const FaultAction& action = s.faults[i].action;
-    const std::string setting = formatted("faults.{}.{}", i, name_of(action));
-    if (s.faults[i].after && s.faults[i].at != Time{} && !s.has_random_faults)
+    const Fault& fault = s.faults[i];
+    const std::string setting = formatted("faults.{}.{}", i, name_of(fault.action));
+    if (fault.after && fault.at != Time{} && !s.has_random_faults)
       notes.add("time_beside_after", formatted("faults.{}.at", i),
                 R"(does not postpone a fault with "after"; "delay" does)");
-    note_roles_of_two_groups(s, action, setting, notes);
-    if (!selects_role_of_front_end(s, action)) {
-      if (const std::string why = idle.why(s.faults[i]); !why.empty())
-        notes.no_effect(setting, why);
+    note_roles_of_two_groups(s, fault.action, setting, notes);
+    std::string why;
+    if (!selects_role_of_front_end(s, fault.action)) {
+      why = idle.why(fault);
     } else if (s.groups.front().forwards()) {
-      notes.no_effect(setting,
-                      "roles select nodes of the first group, and a balancer has no leader; list "
-                      "the store first, and name the balancer in workload.target");
+      why =
+          "roles select nodes of the first group, and a balancer has no leader; list the store "
+          "first, and name the balancer in workload.target";
     } else {
       notes.add("role_of_service", setting,
                 "selects a role in the first group, which is no store; list the store first, and "
                 "name the front end in workload.target");
     }
-    note_overridden_options(s, s.faults[i], setting, notes);
+    notes.no_effect(setting, why);
+    if (!why.empty()) continue;
+    const FaultFacts facts{.is_recorded = fault.after_event || s.has_random_faults,
+                           .has_for = fault.lasts.has_value()};
+    fault.action.visit([&](const auto& action) { note_unused(notes, setting, action, facts); });
   }
 }
 

@@ -14,7 +14,6 @@
 #include "sim/scenario/offered_load.h"
 #include "sim/scenario/peer_views.h"
 #include "sim/scenario/programs.h"
-#include "sim/scenario/resource_notes.h"
 #include "sim/scenario/router_problems.h"
 #include "sim/scenario/stores.h"
 #include "sim/scenario/tiers.h"
@@ -26,6 +25,12 @@ namespace {
 template <class List, class T>
 bool lists(const List& list, const T& item) {
   return std::find(list.begin(), list.end(), item) != list.end();
+}
+
+template <class... Kinds>
+bool has_fault(const Scenario& s) {
+  return std::ranges::any_of(s.faults,
+                             [](const Fault& each) { return (each.action.is<Kinds>() || ...); });
 }
 
 // --- Algorithms ----------------------------------------------------------------------------------
@@ -49,6 +54,7 @@ const Peers& peers_for_notes(const Scenario& s, const NodeGroup& group, bool is_
   if (s.workload) peers.job_model = s.workload->jobs.name();
   peers.clients = s.client_count();
   peers.has_tcp = s.network.uses(Transport::tcp);
+  peers.borrows_verdicts = peers.has_detector && !group.algorithm->detects;
   peers.has_one_key = s.workload && s.workload->keys == 1 && !s.workload->script &&
                       !s.workload->jobs && !s.workload->has_fresh_keys();
   peers.value_size = s.workload ? s.workload->value_size : 0;
@@ -58,9 +64,8 @@ const Peers& peers_for_notes(const Scenario& s, const NodeGroup& group, bool is_
       std::ranges::any_of(group.algorithm->operations, [&](Operation each) {
         return each != Operation::read && asks_for(*s.workload, each);
       });
-  const auto slows_disk = [](const Fault& each) { return each.action.is<SlowDisk>(); };
-  peers.has_slow_disk = s.disk_of(group).flush.min() > s.network.latency.max() ||
-                        std::ranges::any_of(s.faults, slows_disk);
+  peers.has_slow_disk =
+      s.disk_of(group).flush.min() > s.network.latency.max() || has_fault<SlowDisk>(s);
   if (!peers.own().gets_workload || is_named) return peers;
   for (const Operation operation : group.algorithm->operations) {
     // A fault may send administer.
@@ -70,11 +75,15 @@ const Peers& peers_for_notes(const Scenario& s, const NodeGroup& group, bool is_
   return peers;
 }
 
-std::vector<Note> notes_on(const AlgorithmInfo& algorithm, std::any config, const Peers& peers) {
+// The settings of the notes begin with `name`.
+std::vector<Note> notes_on(std::string_view name, const AlgorithmInfo& algorithm, std::any config,
+                           const Peers& peers) {
   std::vector<Note> found;
+  const Notes notes(found);
   config = algorithm.connected(std::move(config), peers);
+  if (algorithm.note_unused != nullptr) algorithm.note_unused(notes, name, config, peers);
   algorithm.options(config).notes(
-      peers, Notes(found, algorithm.config.changed(config, algorithm.config.defaults)));
+      peers, notes.within(name, algorithm.config.changed(config, algorithm.config.defaults)));
   return found;
 }
 
@@ -82,19 +91,19 @@ std::vector<Note> notes_on(const AlgorithmInfo& algorithm, std::any config, cons
 // variant uses it either, and a variant gets notes only on the options that it changes.
 void note_options(const NodeGroup& group, const Peers& peers, const Notes& notes) {
   const AlgorithmInfo& algorithm = *group.algorithm;
-  std::vector<Note> common = notes_on(algorithm, group.config, peers);
+  std::vector<Note> common = notes_on("config", algorithm, group.config, peers);
   for (std::size_t i = 0; i < group.variants.size(); ++i) {
     const std::string variant = "variants." + std::to_string(i);
     const std::any& config = group.variants[i].config;
     const ChangedFields changed = algorithm.config.changed(config, group.config);
     const auto changes = [&](const Note& note) {
-      const std::string option = note.setting.substr(0, note.setting.find('.'));
-      return std::any_of(changed.begin(), changed.end(),
-                         [&](const FieldSpec* field) { return field->name == option; });
+      return std::ranges::any_of(changed, [&](const FieldSpec* field) {
+        return (note.setting + ".").starts_with(formatted("config.{}.", field->name));
+      });
     };
-    const std::vector<Note> own = notes_on(algorithm, config, peers);
+    const std::vector<Note> own = notes_on("config", algorithm, config, peers);
     for (const Note& note : own) {
-      if (changes(note)) notes.within(variant + ".config", {}).adopt(note);
+      if (changes(note)) notes.within(variant).adopt(note);
     }
     std::erase_if(common, [&](const Note& note) {
       return std::none_of(own.begin(), own.end(),
@@ -104,7 +113,7 @@ void note_options(const NodeGroup& group, const Peers& peers, const Notes& notes
       notes.no_effect(variant, "its options are those of the group");
     }
   }
-  for (const Note& note : common) notes.within("config", {}).adopt(note);
+  for (const Note& note : common) notes.adopt(note);
 }
 
 // Says how a balancer weakens the promise of its members.
@@ -138,33 +147,14 @@ void note_called_stores(const Scenario& s, const Notes& notes) {
   }
 }
 
-void note_group_commit(const Scenario& s, const DiskSpec& disk, const Notes& notes) {
-  const auto delays_flushes = [](const Fault& each) {
-    return each.action.is<SlowDisk>() || each.action.is<DiskStall>();
-  };
-  if (disk.flush.max() == Duration{} && !disk.bandwidth &&
-      std::ranges::none_of(s.faults, delays_flushes))
-    notes.unused({"group_commit"}, "a flush takes no time; set flush");
-}
-
 void note_groups(const Scenario& s, const Notes& notes) {
   const Mentions mentions(s);
   PeerViews views(s);
-  bool uses_common_disk = false;
   for (const NodeGroup& group : s.groups) {
-    const AlgorithmInfo& algorithm = *group.algorithm;
-    const Notes own = notes.within("nodes." + group.name, {});
     const bool is_named = mentions.is_named_by_another(group);
-    note_options(group, peers_for_notes(s, group, is_named, views.of(group)), own);
+    note_options(group, peers_for_notes(s, group, is_named, views.of(group)),
+                 notes.within("nodes." + group.name));
     if (s.workload && s.workload->target == group.name) note_weakened_promise(s, group, notes);
-    uses_common_disk = uses_common_disk || (algorithm.writes && !group.disk);
-    if (group.disk && !algorithm.writes) {
-      own.within("disk", *group.disk, s.disk)
-          .unused({"flush", "bandwidth", "group_commit"},
-                  std::string(algorithm.name) + " keeps nothing on disk");
-    } else if (group.disk) {
-      note_group_commit(s, *group.disk, own.within("disk", *group.disk, s.disk));
-    }
     if (is_never_called(s, group, is_named)) {
       notes.add(
           "group_gets_no_requests", "nodes." + group.name,
@@ -176,30 +166,44 @@ void note_groups(const Scenario& s, const Notes& notes) {
                    : ""));
     }
   }
-  if (!uses_common_disk) {
-    notes.within("disk", s.disk)
-        .unused({"flush", "bandwidth", "group_commit"}, "no group writes to this disk");
-  } else if (std::ranges::none_of(s.groups,
-                                  [](const NodeGroup& each) { return each.disk.has_value(); })) {
-    note_group_commit(s, s.disk, notes.within("disk", s.disk));
-  }
-  note_resources(s, notes);
   if (const AlgorithmInfo* detector = s.detector.algorithm) {
-    const Notes own = notes.within("failure_detector." + std::string(detector->name), {});
-    for (const Note& note : notes_on(*detector, s.detector.config, s.peers_of(s.groups.front()))) {
-      own.adopt(note);
-    }
+    for (const Note& note :
+         notes_on(detector->name, *detector, s.detector.config, s.peers_of(s.groups.front())))
+      notes.within("failure_detector").adopt(note);
   }
+}
+
+// --- Resources -----------------------------------------------------------------------------------
+
+// A group's own resources inherit the common settings, so these get notes only if no group uses
+// them.
+void note_resources(const Scenario& s, const Notes& notes) {
+  const bool is_delayed = has_fault<SlowDisk, DiskStall>(s);
+  bool has_costs = false;
+  bool has_nic = false;
+  bool has_own_disks = false;
+  bool uses_common_disk = false;
+  for (const NodeGroup& group : s.groups) {
+    const AlgorithmInfo& algorithm = *group.algorithm;
+    const Notes own = notes.within("nodes." + group.name);
+    const DiskFacts facts{
+        algorithm.writes ? "" : formatted("{} keeps nothing on disk", algorithm.name), is_delayed};
+    const CpuSpec inherited = !s.hardware.empty() && group.forwards() ? CpuSpec{} : s.cpu;
+    if (group.cpu) note_unused(own, "cpu", *group.cpu, facts, inherited);
+    if (group.nic) note_unused(own, "nic", *group.nic, facts, s.nic);
+    if (group.disk) note_unused(own, "disk", *group.disk, facts, s.disk);
+    has_costs = has_costs || s.cpu_of(group).has_costs();
+    has_nic = has_nic || s.nic_of(group).bandwidth;
+    has_own_disks = has_own_disks || group.disk;
+    uses_common_disk = uses_common_disk || (algorithm.writes && !group.disk);
+  }
+  const DiskFacts facts{uses_common_disk ? "" : "no group writes to this disk", is_delayed};
+  if (!has_costs) note_unused(notes, "cpu", s.cpu, facts);
+  if (!has_nic) note_unused(notes, "nic", s.nic, facts);
+  if (!uses_common_disk || !has_own_disks) note_unused(notes, "disk", s.disk, facts);
 }
 
 // --- The workload --------------------------------------------------------------------------------
-
-bool has_trace(const Workload& workload) { return workload.jobs.recorded_count() > 0; }
-
-// The option that holds the recorded requests of a job model, as seen from the workload.
-std::string trace_option(const ChosenJobModel& jobs) {
-  return std::string(jobs.name()) + "." + std::string(jobs.info->recording);
-}
 
 // The requests that clients play at recorded times.
 struct RecordedRequests {
@@ -209,8 +213,8 @@ struct RecordedRequests {
 
   static RecordedRequests of(const Workload& workload) {
     if (workload.script) return {};
-    if (has_trace(workload))
-      return {"workload." + trace_option(workload.jobs), workload.jobs.recorded_count(), &workload};
+    if (workload.jobs.recorded_count() > 0)
+      return {"workload." + workload.jobs.recording(), workload.jobs.recorded_count(), &workload};
     const auto* replay = std::get_if<Replay>(&workload.arrivals);
     if (replay == nullptr) return {};
     return {"workload.arrivals.replay", replay->requests.size(), &workload};
@@ -259,24 +263,30 @@ void note_custom_operations(const Scenario& s, const Notes& notes) {
           joined(names)));
 }
 
-void note_keys(const Workload& workload, const Notes& notes) {
-  const auto* replay = std::get_if<Replay>(&workload.arrivals);
-  const auto has_key = [](const ReplayedRequest& each) { return each.key.has_value(); };
-  if (workload.operations.propose > 0 &&
-      workload.operations.propose == workload.operations.total()) {
-    notes.unused({"keys", "popularity"}, "propose takes no key");
-  } else if (workload.keys == 1) {
-    notes.unused({"popularity"}, "keys is 1");
-  } else if (replay != nullptr &&
-             std::all_of(replay->requests.begin(), replay->requests.end(), has_key)) {
-    notes.unused({"popularity"}, "every replayed request has its key");
-  }
+WorkloadFacts workload_facts(const Scenario& s) {
+  const auto counts_bytes = [&](const NodeGroup& group) {
+    return s.cpu_of(group).per_byte.max() > Duration{} || s.nic_of(group).bandwidth ||
+           s.disk_of(group).bandwidth;
+  };
+  return {
+      .has_reads = asks_for(*s.workload, Operation::read),
+      .has_jobs = asks_for(*s.workload, Operation::work),
+      .has_one_worker = s.workload_target().count == 1 &&
+                        operations_of(*s.workload) == std::vector{Operation::work},
+      .has_one_server = s.server_count() == 1 && !s.has_random_faults,
+      .has_dialect = s.dialect() != nullptr,
+      .has_pinned_clients = s.has_pinned_clients(),
+      .counts_bytes = has_fault<LinkBandwidth>(s) || std::ranges::any_of(s.groups, counts_bytes)};
 }
 
-// The settings of keys, recordings and routes that the rest of the scenario gives nothing to
-// decide.
-void note_idle_choices(const Scenario& s, const Notes& notes) {
+void note_workload(const Scenario& s, const Notes& scenario_notes) {
   const Workload& workload = *s.workload;
+  note_unused(scenario_notes, "workload", workload, workload_facts(s),
+              s.has_template() ? Workload::for_template() : Workload{});
+  if (s.has_template()) return;  // Its validation refuses the settings of clients.
+  const Notes notes = scenario_notes.within("workload");
+  if (const ChosenJobModel& jobs = workload.jobs)
+    jobs.info->note_unused(notes, jobs.name(), jobs.config, s.peers_of(s.workload_target()));
   if (workload.script && s.dialect() == nullptr && !s.has_random_faults) {
     if (workload.key_names.empty() && workload.keys != Workload{}.keys)
       notes.add("keys_beside_script", "keys", "chooses no key: the script lists every request");
@@ -285,34 +295,6 @@ void note_idle_choices(const Scenario& s, const Notes& notes) {
         !has_tiers(s))
       notes.no_effect("key_names", "no request passes a balancer that could hash them");
   }
-  if (const auto* replay = std::get_if<Replay>(&workload.arrivals)) {
-    notes.within("arrivals.replay", *replay)
-        .unused({"key", "workers", "servers", "formats"},
-                "it says how to read a file, and requests names none");
-  }
-  if (s.workload_target().count == 1 && operations_of(workload) == std::vector{Operation::work})
-    notes.unused({"sticky"}, "the target has only one node");
-  else if (s.server_count() == 1 && !s.has_random_faults)
-    notes.unused({"sticky", "spread_reads"}, "there is only one server");
-}
-
-void note_workload(const Scenario& s, const Notes& scenario_notes) {
-  if (s.has_template()) return;  // Its validation refuses the settings of clients.
-  const Workload& workload = *s.workload;
-  const Notes notes = scenario_notes.within("workload", workload);
-  note_idle_choices(s, notes);
-  if (workload.script) {
-    notes.unused({"arrivals", "popularity", "stop"}, "the script lists every request");
-    if (!workload.jobs) notes.unused({"start"}, "the script lists every request");
-  } else if (has_trace(workload)) {
-    notes.unused({"arrivals"}, trace_option(workload.jobs) + " gives the time of every request");
-  } else {
-    note_keys(workload, notes);
-  }
-  if (workload.script)
-    notes.unused({"write_once"}, "the script lists every request");
-  else if (workload.has_fresh_keys())
-    notes.unused({"keys", "popularity"}, "write_once and append choose their own keys");
   if (s.has_pinned_clients() && !workload.script && workload.clients < s.server_count()) {
     notes.add("few_clients", "clients",
               "is below the number of nodes: a client keeps to one node, so some nodes may get no "
@@ -327,41 +309,9 @@ void note_workload(const Scenario& s, const Notes& scenario_notes) {
                         "them, so some may get none",
                         in_quotes(target.name)));
   }
-  if (const ChosenJobModel& jobs = workload.jobs) {
-    const ConfigSpec& spec = jobs.info->config;
-    jobs->notes(notes.within(jobs.name(), spec.changed(jobs.config, spec.defaults)));
-  }
-  if (!asks_for(workload, Operation::read))
-    notes.unused({"spread_reads", "read_back", "read_after_restart"}, "the clients do not read");
-  else if (workload.script)
-    notes.unused({"read_back", "read_after_restart"}, "the script lists every request");
-  else if (s.has_pinned_clients())
-    notes.unused({"sticky", "read_back"}, "a client of this protocol keeps to one node");
-  if (workload.recorded_count() > 0)
-    notes.unused({"read_after_restart"}, "the recording lists every request");
-  const bool only_jobs =
-      !workload.script && workload.operations.work == workload.operations.total();
-  if (!asks_for(workload, Operation::work)) {
-    notes.unused({"attempts"},
-                 "this option is for jobs, and the clients do not ask for the operation work");
-    if (workload.fan_out > 1)
-      notes.add("fan_out_without_jobs", "fan_out",
-                "splits no request: the clients do not ask for the operation work");
-  } else if (!workload.retry_after) {
-    notes.unused({"attempts"}, "retry_after is null, so no client retries");
-  }
-  if (!asks_for(workload, Operation::work) || workload.jobs || s.dialect() != nullptr)
-    notes.unused({"propagate_deadline"}, "only plain jobs for simulated servers carry a deadline");
-  if (!workload.retry_after) {
-    notes.unused({"retry_budget", "backoff"}, "retry_after is null, so no client retries");
-  } else if (only_jobs && workload.attempts == 1) {
-    notes.unused({"retry_after", "retry_budget", "backoff"},
-                 "a job is retried only if attempts is above 1");
-  } else if (*workload.retry_after >= workload.timeout) {
-    notes.unused({"retry_after", "retry_budget", "backoff"},
-                 "a client gives up at its timeout of " + to_text(workload.timeout) +
-                     ", before the first retry");
-  }
+  if (workload.fan_out > 1 && !asks_for(workload, Operation::work))
+    notes.add("fan_out_without_jobs", "fan_out",
+              "splits no request: the clients do not ask for the operation work");
 }
 
 // --- The network ---------------------------------------------------------------------------------
@@ -395,12 +345,8 @@ void note_zones(const Scenario& s, const Notes& notes) {
            ? ""
            : ", unless a link has its own");
   std::vector<std::vector<std::string>> pairs;
-  for (std::size_t i = network.zone_latency.size(); i-- > 0;) {
-    const auto [a, b] =
-        std::minmax(network.zone_latency[i].zones[0], network.zone_latency[i].zones[1]);
-    if (lists(pairs, std::vector{a, b})) {
-      notes.no_effect("zone_latency." + std::to_string(i), "a later entry names the same zones");
-    }
+  for (const ZoneLatency& entry : network.zone_latency) {
+    const auto [a, b] = std::minmax(entry.zones[0], entry.zones[1]);
     pairs.push_back({a, b});
   }
   std::vector<std::string> missing;
@@ -428,53 +374,6 @@ void note_zones(const Scenario& s, const Notes& notes) {
     notes.add("nodes_without_zone", "zones", "has no zone for " + first_few(outside) + instead);
 }
 
-void note_messages(const Scenario& s, const Notes& notes) {
-  std::vector<std::string_view> known{Request::name, Answer::name, ReplyBegun::name,
-                                      ConnectionError::name};
-  const auto add = [&](const AlgorithmInfo& algorithm) {
-    known.insert(known.end(), algorithm.messages.begin(), algorithm.messages.end());
-  };
-  for (const NodeGroup& group : s.groups) {
-    if (!group.abilities.has(Ability::declared_types)) return;
-    add(*group.algorithm);
-  }
-  if (s.detector.algorithm != nullptr) add(*s.detector.algorithm);
-  for (std::size_t i = 0; i < s.network.messages.size(); ++i) {
-    const std::string& name = s.network.messages[i].message;
-    if (lists(known, name)) continue;
-    const std::string_view meant = closest(name, known);
-    notes.no_effect("messages." + std::to_string(i),
-                    "no node sends a message " + in_quotes(name) +
-                        (meant.empty() ? "" : "; did you mean " + in_quotes(meant) + "?"));
-  }
-}
-
-void note_network_options(const Scenario& s, const Notes& notes) {
-  struct Option {
-    const char* key;
-    bool is_set;
-    Ability needs;
-  };
-  const NetworkSpec usual;
-  for (const Option& option :
-       {Option{"convergence", s.network.convergence != usual.convergence, Ability::routes},
-        Option{"duplicate", !s.network.duplicate.is_zero(), Ability::datagrams},
-        Option{"tcp_timeout", s.network.tcp_timeout != usual.tcp_timeout, Ability::tcp}}) {
-    if (option.is_set && !s.any_has(option.needs))
-      notes.no_effect(option.key, why_lacking(option.needs));
-  }
-  const bool has_datagrams = s.any_has(Ability::datagrams);
-  for (std::size_t i = 0; i < s.network.links.size(); ++i) {
-    const LinkSpec& link = s.network.links[i];
-    if (link.duplicate && (link.transport ? link.transport : s.network.transport) == Transport::tcp)
-      notes.no_effect(formatted("links.{}.duplicate", i), why_lacking(Ability::datagrams));
-  }
-  for (std::size_t i = 0; i < s.network.messages.size(); ++i) {
-    if (s.network.messages[i].copy && !has_datagrams)
-      notes.no_effect(formatted("messages.{}.copy", i), why_lacking(Ability::datagrams));
-  }
-}
-
 void note_transport(const Scenario& s, const Notes& notes) {
   if (s.network.uses(Transport::tcp)) return;
   for (const NodeGroup& group : s.groups) {
@@ -489,16 +388,14 @@ void note_transport(const Scenario& s, const Notes& notes) {
 // faults do not show that, but under these two a replicated product has been measured to differ
 // from its model; see results/products.md.
 void note_limits_of_product_models(const Scenario& s, const Notes& notes) {
-  const auto flaps = [](const Fault& each) { return each.action.is<Flap>(); };
-  const auto pauses = [](const Fault& each) { return each.action.is<Pause>(); };
   for (const NodeGroup& group : s.groups) {
     const Traits traits = group.traits();
     if (!traits.uses_tcp || !traits.replicates_log) continue;
-    if (std::ranges::any_of(s.faults, flaps))
+    if (has_fault<Flap>(s))
       notes.add("product_has_several_connections", "nodes." + group.name,
                 "differs from its product on a flapping link: all its messages to a peer stall "
                 "together, so it may hold more or fewer elections");
-    if (std::ranges::any_of(s.faults, pauses))
+    if (has_fault<Pause>(s))
       notes.add("product_thaws_in_any_order", "nodes." + group.name,
                 "differs from its product after a pause: it handles its backlog in the order of "
                 "arrival, so a deposed leader loses writes that the product may pass on");
@@ -515,15 +412,7 @@ void note_network(const Scenario& s, const Notes& notes) {
   } else {
     note_zones(s, notes);
   }
-  note_network_options(s, notes);
-  note_messages(s, notes);
   note_transport(s, notes);
-  for (std::size_t i = 0; i < s.network.links.size(); ++i) {
-    const LinkSpec& link = s.network.links[i];
-    if (link.changes_profile() || link.transport) continue;
-    notes.no_effect("links." + std::to_string(i),
-                    "it sets none of latency, loss, duplicate, fifo and transport");
-  }
 }
 
 // --- Random faults -------------------------------------------------------------------------------
@@ -532,27 +421,54 @@ void note_network(const Scenario& s, const Notes& notes) {
 std::vector<Note> fault_dependent_notes(const Scenario& s) {
   std::vector<Note> found;
   note_groups(s, Notes(found));
+  note_resources(s, Notes(found));
+  if (s.workload) note_workload(s, Notes(found));
   note_limits_of_product_models(s, Notes(found));
   return found;
 }
 
 }  // namespace
 
+std::string NeedsAbility::operator()(const Scenario& s) const {
+  return s.any_has(ability) ? "" : why_lacking(ability);
+}
+
+std::string ZoneLatency::why_idle(const Scenario& s) const {
+  const std::span later(this + 1, std::to_address(s.network.zone_latency.end()));
+  const auto repeats = [&](const ZoneLatency& each) {
+    return std::ranges::is_permutation(zones, each.zones);
+  };
+  return std::ranges::any_of(later, repeats) ? "a later entry names the same zones" : "";
+}
+
+std::string MessageSpec::why_idle(const Scenario& s) const {
+  std::vector<std::string_view> known{Request::name, Answer::name, ReplyBegun::name,
+                                      ConnectionError::name};
+  const auto add = [&](const AlgorithmInfo& algorithm) {
+    known.insert(known.end(), algorithm.messages.begin(), algorithm.messages.end());
+  };
+  for (const NodeGroup& group : s.groups) add(*group.algorithm);
+  if (s.detector.algorithm != nullptr) add(*s.detector.algorithm);
+  if (lists(known, message) || !s.all_have(Ability::declared_types)) return {};
+  const std::string_view meant = closest(message, known);
+  return "no node sends a message " + in_quotes(message) +
+         (meant.empty() ? "" : "; did you mean " + in_quotes(meant) + "?");
+}
+
 void find_notes(Scenario& scenario) {
   const Notes notes(scenario.notes);
   note_groups(scenario, notes);
+  note_resources(scenario, notes);
   if (has_tiers(scenario)) note_called_stores(scenario, notes);
   note_short_timeouts(scenario, notes);
   note_limits_of_product_models(scenario, notes);
-  note_network(scenario, notes.within("network", {}));
+  note_unused(notes, "network", scenario.network, scenario);
+  note_network(scenario, notes.within("network"));
   if (scenario.workload) note_workload(scenario, notes);
   if (scenario.workload) note_custom_operations(scenario, notes);
   note_event_names(scenario, notes);
   note_faults(scenario, notes);
-  if (scenario.expect && scenario.expect->verdict != Verdict::violated) {
-    notes.within("expect", *scenario.expect)
-        .unused({"property"}, "the expected verdict is not violated");
-  }
+  note_unused(notes, "expect", scenario.expect, scenario);
 }
 
 std::vector<Note> notes_of(const Scenario& scenario) {

@@ -1,5 +1,5 @@
-// Finds the settings of a scenario that have no effect. Algorithms name their own through
-// AlgorithmConfig::notes().
+// Finds the notes on a scenario. Its fields declare when they apply, and algorithms add further
+// notes through AlgorithmConfig::notes(); see sim/protocol/notes.h.
 #pragma once
 
 #include <span>

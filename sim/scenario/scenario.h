@@ -28,8 +28,16 @@
 namespace ballast {
 
 class ClientDialect;
+struct Scenario;
 
 // --- Parts ---------------------------------------------------------------------------------------
+
+// The condition that some group has this ability. The context of the conditions in this file is the
+// scenario; see sim/protocol/notes.h.
+struct NeedsAbility {
+  Ability ability;
+  std::string operator()(const Scenario& s) const;
+};
 
 struct ClockSpec {
   DurationRange offset;
@@ -66,11 +74,20 @@ struct LinkSpec {
             "Whether this also applies to the opposite direction."),
       field("latency", &LinkSpec::latency, "The delay of these links."),
       field("loss", &LinkSpec::loss, "The share of messages that these links lose."),
-      field("duplicate", &LinkSpec::duplicate, "The share of messages that these links duplicate."),
+      field("duplicate", &LinkSpec::duplicate, "The share of messages that these links duplicate.")
+          .only_if(
+              [](auto& link, auto& s) {
+                return (link.transport ? link.transport : s.network.transport) != Transport::tcp;
+              },
+              "TCP removes duplicates"),
       field("fifo", &LinkSpec::fifo, "Whether these links deliver in sending order."),
       field("transport", &LinkSpec::transport,
             "The transport between these nodes, always in both directions.")};
   bool changes_profile() const { return latency || loss || duplicate || fifo; }
+  std::string why_idle() const {
+    if (changes_profile() || transport) return {};
+    return "it sets none of latency, loss, duplicate, fifo and transport";
+  }
 };
 
 struct ZoneSpec {
@@ -87,6 +104,8 @@ struct ZoneLatency {
   std::vector<std::string> zones;
   Distribution latency;
   Position at;
+  // REQUIRES that this is an entry of the scenario.
+  std::string why_idle(const Scenario& s) const;
   static constexpr std::string_view name = "zone_latency";
   static constexpr std::string_view doc =
       "The delay between two zones, in both directions, or within one.";
@@ -106,6 +125,7 @@ struct MessageSpec {
   bool lost = false;
   std::optional<Duration> delay;
   std::optional<Duration> copy;
+  std::string why_idle(const Scenario& s) const;
   static constexpr std::string_view name = "message";
   static constexpr std::string_view doc = "Overrides the random fate of one message.";
   static constexpr auto fields = Fields{
@@ -116,7 +136,8 @@ struct MessageSpec {
           .at_least(1),
       field("lost", &MessageSpec::lost, "Whether the message is lost."),
       field("delay", &MessageSpec::delay, "The delay; null keeps the random delay."),
-      field("copy", &MessageSpec::copy, "Also delivers a duplicate, with this delay.")};
+      field("copy", &MessageSpec::copy, "Also delivers a duplicate, with this delay.")
+          .applies(NeedsAbility{Ability::datagrams})};
   std::string problem() const {
     const bool arrives = delay || copy;
     if (lost == arrives) return "needs either lost, or delay or copy";
@@ -147,7 +168,8 @@ struct NetworkSpec {
       field("latency", &NetworkSpec::latency, "How long a message takes, one way.")
           .for_example(R"({"uniform": ["1ms", "5ms"]})"),
       field("loss", &NetworkSpec::loss, "The share of messages that are lost."),
-      field("duplicate", &NetworkSpec::duplicate, "The share of messages that arrive twice."),
+      field("duplicate", &NetworkSpec::duplicate, "The share of messages that arrive twice.")
+          .applies(NeedsAbility{Ability::datagrams}),
       field(
           "fifo", &NetworkSpec::fifo,
           "Whether links deliver in sending order; otherwise random delays can reorder messages."),
@@ -158,14 +180,16 @@ struct NetworkSpec {
             "otherwise datagram."),
       field("tcp_timeout", &NetworkSpec::tcp_timeout,
             "How long TCP retransmits in vain before it resets a connection, as TCP_USER_TIMEOUT.")
-          .at_least(1'000'000),
+          .at_least(1'000'000)
+          .applies(NeedsAbility{Ability::tcp}),
       field("topology", &NetworkSpec::topology,
             "The graph of links. Pairs without a link are routed along the shortest path. Clients "
             "are linked to all nodes, unless there are routers. A fault of a link also acts on the "
             "messages routed over it. A node that is down or paused still passes messages on."),
       field("convergence", &NetworkSpec::convergence,
             "How long the routes of a topology take to avoid a cut link, and to use a healed one "
-            "again; null for routes that never change."),
+            "again; null for routes that never change.")
+          .applies(NeedsAbility{Ability::routes}),
       field("zones", &NetworkSpec::zones, "Groups of nodes at the same location.")
           .for_example(R"([{"name": "east", "nodes": [1, 2, "client"]}])"),
       field("round_trips", &NetworkSpec::round_trips,
@@ -221,7 +245,9 @@ struct ExpectSpec {
   static constexpr auto fields =
       Fields{field("verdict", &ExpectSpec::verdict, "The verdict that a run should have."),
              field("property", &ExpectSpec::property,
-                   "For a violation: the property that is violated first.")};
+                   "For a violation: the property that is violated first.")
+                 .only_if([](auto& c) { return c.verdict == Verdict::violated; },
+                          "the expected verdict is not violated")};
 };
 void write_json(JsonWriter& w, const ExpectSpec& expect);
 TypeInfo make_type_info(Type<ExpectSpec>, const Limits&);

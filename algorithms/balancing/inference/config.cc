@@ -51,12 +51,9 @@ std::string InferenceConfig::connect(const Peers& peers) {
          (names.empty() ? "a further group of balancers or inference servers" : one_of(names));
 }
 
-void InferenceConfig::notes(const Peers&, Notes notes) const {
-  if (decode_pool.empty()) notes.unused({"transfer_token"}, "the server has no decode_pool");
-  if (step && prompt_token && running_request && context_token && request_overhead && blocks &&
-      (transfer_token || decode_pool.empty()))
-    notes.unused({"preset"}, "other options replace all its values");
-  if (reports) reports->notes(notes.within("reports", *reports));
+bool InferenceConfig::uses_preset() const {
+  return !(step && prompt_token && running_request && context_token && request_overhead && blocks &&
+           (transfer_token || decode_pool.empty()));
 }
 
 }  // namespace ballast::balancing

@@ -49,17 +49,18 @@ struct InferenceConfig : AlgorithmConfig {
   SharedPrompts prompts;
 
   Hardware hardware() const;
+  bool uses_preset() const;
   std::string problem() const override;
   std::string connect(const Peers& peers) override;
   Traits traits() const override {
     return {.independent_nodes = true, .job_model = InferenceWorkload::name};
   }
-  void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "inference_server";
   static constexpr auto fields = Fields{
       field("preset", &InferenceConfig::preset,
-            "The model and its GPU. The preset supplies the costs and the blocks that are null."),
+            "The model and its GPU. The preset supplies the costs and the blocks that are null.")
+          .only_if(&InferenceConfig::uses_preset, "other options replace all its values"),
       field("step", &InferenceConfig::step, "The fixed time of a step.")
           .at_least(1)
           .at_most(10'000'000'000),
@@ -107,7 +108,8 @@ struct InferenceConfig : AlgorithmConfig {
       field("transfer_token", &InferenceConfig::transfer_token,
             "The time to send the KV cache of one token to the decode pool. Transfers run one at a "
             "time. The presets assume 400 Gbit/s.")
-          .at_most(100'000'000),
+          .at_most(100'000'000)
+          .only_if([](auto& c) { return !c.decode_pool.empty(); }, "the server has no decode_pool"),
       field("reports", &InferenceConfig::reports,
             "Sends the load reports of a plain endpoint, for the policies that need them; null: "
             "only when asked."),

@@ -133,17 +133,9 @@ std::string InferenceWorkload::problem() const {
   return {};
 }
 
-void InferenceWorkload::notes(Notes notes) const {
-  if (!trace.empty()) {
-    notes.unused({"system_prompt", "prompt", "answer", "turns", "think", "context"},
-                 "the trace gives every request");
-  } else if (turns.distribution == Distribution::constant({1})) {
-    notes.unused({"think", "context"}, "a session has only one turn");
-  }
-  if (std::all_of(trace.begin(), trace.end(),
-                  [](const TracedPrompt& each) { return each.hash_ids.empty(); })) {
-    notes.unused({"trace_block"}, "no request of a trace has hash_ids");
-  }
+bool InferenceWorkload::has_hash_ids() const {
+  return std::any_of(trace.begin(), trace.end(),
+                     [](const TracedPrompt& each) { return !each.hash_ids.empty(); });
 }
 
 }  // namespace ballast::balancing

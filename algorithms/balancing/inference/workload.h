@@ -86,7 +86,7 @@ struct InferenceWorkload : JobModel {
     const WideSigned ns = WideSigned{objective.between_tokens.ns} * (job.expected - 1);
     return {static_cast<std::int64_t>(std::clamp<WideSigned>(ns, 0, Duration::max().ns))};
   }
-  void notes(Notes notes) const override;
+  bool has_hash_ids() const;
   static Value import(RecordingFile& file);
 
   static constexpr std::string_view example = R"({"prompt": 500, "answer": 200})";
@@ -96,31 +96,44 @@ struct InferenceWorkload : JobModel {
       "Makes each job a prompt for a language model. An arrival rate counts requests: sessions "
       "begin at that "
       "rate divided by their mean turns, and each later turn follows an answer.";
+  static constexpr Applies without_trace{[](auto& c) { return c.trace.empty(); },
+                                         "the trace gives every request"};
+  static constexpr Applies with_turns{
+      [](auto& c) { return c.turns.distribution != Distribution::constant({1}); },
+      "a session has only one turn"};
   static constexpr auto fields = Fields{
       field("system_prompt", &InferenceWorkload::system_prompt,
             "The tokens of a system prompt. Each of the workload's keys has one, and a session "
-            "picks its key by popularity."),
+            "picks its key by popularity.")
+          .applies(without_trace),
       field("prompt", &InferenceWorkload::prompt,
             "The new tokens of a turn. The request also repeats the system prompt and all earlier "
             "turns with their answers.")
-          .at_least(1),
-      field("answer", &InferenceWorkload::answer, "The tokens of an answer.").at_least(1),
+          .at_least(1)
+          .applies(without_trace),
+      field("answer", &InferenceWorkload::answer, "The tokens of an answer.")
+          .at_least(1)
+          .applies(without_trace),
       field("turns", &InferenceWorkload::turns,
             "The requests of a session. A failed request ends its session.")
-          .at_least(1),
+          .at_least(1)
+          .applies(without_trace),
       field("think", &InferenceWorkload::think,
-            "The time from an answer to the next turn of its session."),
+            "The time from an answer to the next turn of its session.")
+          .applies(without_trace, with_turns),
       field("context", &InferenceWorkload::context,
             "A session ends if its next turn and answer would exceed this many tokens.")
           .at_least(1)
-          .at_most(CountDistribution::most),
+          .at_most(CountDistribution::most)
+          .applies(without_trace, with_turns),
       field("trace", &InferenceWorkload::trace,
             "Recorded requests, which replace the arrivals and the settings above. May be the name "
             "of a Mooncake trace (JSON Lines) or of an Azure LLM inference trace (CSV)."),
       field("trace_block", &InferenceWorkload::trace_block,
             "The tokens that each of a trace's hash_ids stands for.")
           .at_least(1)
-          .at_most(CountDistribution::most),
+          .at_most(CountDistribution::most)
+          .only_if(&InferenceWorkload::has_hash_ids, "no request of a trace has hash_ids"),
       field("objective", &InferenceWorkload::objective,
             "The limits that a request must meet to count as goodput."),
       field("warmup", &InferenceWorkload::warmup,

@@ -19,6 +19,8 @@ struct Options {
   bool avalanche = true;
   std::uint64_t salt = 0;
   static constexpr std::string_view name = "bounded_load";
+  static constexpr Applies for_haproxy{[](auto& c) { return c.dialect == Dialect::haproxy; },
+                                       "this option is for the dialect haproxy"};
   static constexpr auto fields = Fields{
       field("dialect", &Options::dialect,
             "Where a request goes if its owner is full. envoy: to the endpoints in a random order "
@@ -29,11 +31,15 @@ struct Options {
           .at_most(1'000'000),
       field("min_ring_size", &Options::min_ring_size, "The smallest ring, for the dialect envoy.")
           .at_least(1)
-          .at_most(8'388'608),
-      field("function", &Options::function, "The hash function, for the dialect haproxy."),
+          .at_most(8'388'608)
+          .only_if([](auto& c) { return c.dialect == Dialect::envoy; },
+                   "this option is for the dialect envoy"),
+      field("function", &Options::function, "The hash function, for the dialect haproxy.")
+          .applies(for_haproxy),
       field("avalanche", &Options::avalanche,
             "Whether the hash is mixed once more, for the dialect haproxy. HAProxy does so if "
-            "hash-type names no function, or names avalanche."),
+            "hash-type names no function, or names avalanche.")
+          .applies(for_haproxy),
       field("salt", &Options::salt, "Moves all points: each value gives a different ring.")};
 };
 
@@ -77,13 +83,6 @@ struct BoundedLoad final : PolicyOf<BoundedLoad, Options> {
 
   Weighing weighing() const override { return Weighing::configured; }
   bool hashes() const override { return true; }
-  void notes(Notes notes) const override {
-    if (options.dialect != Dialect::haproxy) {
-      notes.unused({"function", "avalanche"}, "this option is for the dialect haproxy");
-    }
-    if (options.dialect != Dialect::envoy)
-      notes.unused({"min_ring_size"}, "this option is for the dialect envoy");
-  }
 
   const Candidate& pick(const Pick& p) override {
     const Candidate& picked = options.dialect == Dialect::envoy ? envoy(p) : haproxy(p);

@@ -13,12 +13,16 @@ struct Options {
   bool full_scan = false;
   Ratio bias{1, 1};
   static constexpr std::string_view name = "least_request";
+  static constexpr Applies with_sample{[](auto& c) { return !c.full_scan; },
+                                       "full_scan draws no sample"};
   static constexpr auto fields = Fields{
       field("choices", &Options::choices, "How many endpoints are drawn, if the weights are equal.")
           .at_least(1)
-          .at_most(1'000'000),
+          .at_most(1'000'000)
+          .applies(with_sample),
       field("replacement", &Options::replacement,
-            "Whether an endpoint may be drawn twice, as Envoy and gRPC do it."),
+            "Whether an endpoint may be drawn twice, as Envoy and gRPC do it.")
+          .applies(with_sample),
       field("full_scan", &Options::full_scan, "Look at all endpoints instead of drawing."),
       field("bias", &Options::bias,
             "Unequal weights are divided by (active + 1) to this power; 0 ignores the load.")
@@ -54,10 +58,6 @@ struct LeastRequest final : PolicyOf<LeastRequest, Options> {
     schedule.clear();
     if (!weighted) return;
     for (const Candidate& candidate : all) schedule.add(candidate.endpoint, wait(candidate));
-  }
-
-  void notes(Notes notes) const override {
-    if (options.full_scan) notes.unused({"choices", "replacement"}, "full_scan draws no sample");
   }
 
   const Candidate& pick(const Pick& p) override {

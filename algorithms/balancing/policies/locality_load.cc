@@ -76,7 +76,6 @@ struct LocalityLoad final : PolicyOf<LocalityLoad, Options> {
   }
 
   Weighing weighing() const override { return make_policy(options.policy)->weighing(); }
-  void notes(Notes notes) const override { note_policy(options.policy, notes); }
 
   const Candidate& pick(const Pick& p) override {
     if (!fresh || p.now - updated >= options.update) update(p);

@@ -23,7 +23,9 @@ struct Options {
              field("load", &Options::load,
                    "The load to compare. own: this balancer's active requests at the endpoint. "
                    "reported: the requests in flight in the endpoint's last report, however old, "
-                   "and 0 before the first.")};
+                   "and 0 before the first.")
+                 .only_if([](auto& c) { return c.choices > 1; },
+                          "a single choice is compared with nothing")};
 };
 
 // SQ(d), the supermarket model: the shortest queue of d that are drawn; ties go to the first. With
@@ -51,9 +53,6 @@ struct PowerOfDChoices final : PolicyOf<PowerOfDChoices, Options> {
   }
 
   Weighing weighing() const override { return Weighing::none; }
-  void notes(Notes notes) const override {
-    if (options.choices == 1) notes.unused({"load"}, "a single choice is compared with nothing");
-  }
 
   const Candidate& pick(const Pick& p) override {
     const Candidate* best = nullptr;

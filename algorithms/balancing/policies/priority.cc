@@ -70,7 +70,6 @@ struct Priority final : PolicyOf<Priority, Options> {
   }
 
   Weighing weighing() const override { return make_policy(options.policy)->weighing(); }
-  void notes(Notes notes) const override { note_policy(options.policy, notes); }
 
   const Candidate& pick(const Pick& p) override {
     std::uint64_t ticket = p.choose(total);

@@ -53,7 +53,6 @@ struct RandomSubset final : PolicyOf<RandomSubset, Options> {
     part.policy().reported(endpoint, report, now);
   }
   Weighing weighing() const override { return make_policy(options.policy)->weighing(); }
-  void notes(Notes notes) const override { note_policy(options.policy, notes); }
 
   const Candidate& pick(const Pick& p) override { return part.pick(p); }
 };

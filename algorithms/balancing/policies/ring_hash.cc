@@ -30,6 +30,10 @@ struct Options {
     return min_ring_size > max_ring_size ? "min_ring_size is larger than max_ring_size" : "";
   }
   static constexpr std::string_view name = "ring_hash";
+  static constexpr Applies for_envoy{[](auto& c) { return c.dialect == Dialect::envoy; },
+                                     "this option is for the dialect envoy"};
+  static constexpr Applies for_haproxy{[](auto& c) { return c.dialect == Dialect::haproxy; },
+                                       "this option is for the dialect haproxy"};
   static constexpr auto fields = Fields{
       field("dialect", &Options::dialect,
             "The ring layout: envoy (ketama), nginx (160 points for each unit of weight) or "
@@ -37,16 +41,21 @@ struct Options {
       field("min_ring_size", &Options::min_ring_size,
             "The smallest ring, for the dialect envoy. gRPC has the same default.")
           .at_least(1)
-          .at_most(max_points),
+          .at_most(max_points)
+          .applies(for_envoy),
       field("max_ring_size", &Options::max_ring_size,
             "The largest ring, for the dialect envoy. gRPC's default is 4096.")
           .at_least(1)
-          .at_most(max_points),
-      field("hash_function", &Options::hash_function, "The hash function, for the dialect envoy."),
-      field("function", &Options::function, "The hash function, for the dialect haproxy."),
+          .at_most(max_points)
+          .applies(for_envoy),
+      field("hash_function", &Options::hash_function, "The hash function, for the dialect envoy.")
+          .applies(for_envoy),
+      field("function", &Options::function, "The hash function, for the dialect haproxy.")
+          .applies(for_haproxy),
       field("avalanche", &Options::avalanche,
             "Whether the hash is mixed once more, for the dialect haproxy. HAProxy does so if "
-            "hash-type names no function, or names avalanche."),
+            "hash-type names no function, or names avalanche.")
+          .applies(for_haproxy),
       field("salt", &Options::salt, "Moves all points: each value gives a different ring.")};
 };
 
@@ -86,14 +95,6 @@ struct RingHashPolicy final : PolicyOf<RingHashPolicy, Options> {
 
   Weighing weighing() const override {
     return options.dialect == Dialect::nginx ? Weighing::current : Weighing::configured;
-  }
-  void notes(Notes notes) const override {
-    if (options.dialect != Dialect::haproxy) {
-      notes.unused({"function", "avalanche"}, "this option is for the dialect haproxy");
-    }
-    if (options.dialect == Dialect::envoy) return;
-    notes.unused({"min_ring_size", "max_ring_size", "hash_function"},
-                 "this option is for the dialect envoy");
   }
 
   PolicyInput input() const override { return PolicyInput::keys; }

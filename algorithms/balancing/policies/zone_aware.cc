@@ -85,7 +85,6 @@ struct ZoneAware final : PolicyOf<ZoneAware, Options> {
   }
 
   Weighing weighing() const override { return make_policy(options.policy)->weighing(); }
-  void notes(Notes notes) const override { note_policy(options.policy, notes); }
 
   const Candidate& pick(const Pick& p) override {
     if (!active) {

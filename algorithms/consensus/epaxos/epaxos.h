@@ -172,7 +172,7 @@ struct Config : AlgorithmConfig, FlowControl {
           field("machine", &Config::machine, "The state machine that the commands drive.")
               .group_wide(),
           field("bug", &Config::bug, "The mutant to run; none for the correct algorithm.")} +
-      flow_fields;
+      flow_fields();
 };
 
 BALLAST_ENUM(Timer, resend, recovery);

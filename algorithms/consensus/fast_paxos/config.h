@@ -43,11 +43,6 @@ struct Config : AlgorithmConfig {
   std::uint64_t turn() const { return recovery == Recovery::uncoordinated ? 3 : 2; }
   bool is_fast(const Ballot& ballot) const { return ballot.round % turn() != 0; }
   std::uint32_t fast_quorum_of(std::size_t members) const;
-  void notes(const Peers&, Notes notes) const override {
-    if (quorums == QuorumSystem{} && fast_quorum == 0)
-      notes.unused({"unsafe_quorums"}, "the default quorums always intersect");
-    if (fast_turns == 0) notes.unused({"fast_quorum"}, "fast_turns is 0, so no round is fast");
-  }
   std::size_t request_hops(std::size_t) const override { return 2; }
   // A decision takes a second round trip after a collision.
   std::vector<TimeoutOption> timeouts(const Peers&) const override {
@@ -71,10 +66,13 @@ struct Config : AlgorithmConfig {
             "The size of a fast quorum. 0 selects the smallest size that the Quorum Requirement "
             "allows: three quarters, rounded up, if classic quorums are majorities.")
           .group_wide()
-          .at_least(0),
+          .at_least(0)
+          .only_if(&Config::fast_turns, "fast_turns is 0, so no round is fast"),
       field("unsafe_quorums", &Config::unsafe_quorums,
             "Allows quorums that do not intersect, to show what goes wrong.")
-          .group_wide(),
+          .group_wide()
+          .only_if([](auto& c) { return c.quorums != QuorumSystem{} || c.fast_quorum > 0; },
+                   "the default quorums always intersect"),
       field("retransmit", &Config::retransmit,
             "How long a coordinator waits for a quorum before it repeats its request. It abandons "
             "a fast round after two such waits.")

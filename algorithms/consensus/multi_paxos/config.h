@@ -53,8 +53,6 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   void notes(const Peers& peers, Notes notes) const override {
     note_slow_catch_up(max_repeated(*this, peers.value_size), "election_timeout",
                        election_timeout.min, peers, notes);
-    if (quorums == QuorumSystem{}) notes.unused({"unsafe_quorums"}, "majorities always intersect");
-    if (!lease) notes.unused({"drift_ppm"}, "lease is null, and only a lease relies on clocks");
   }
 
   static constexpr std::string_view name = "multi_paxos";
@@ -95,7 +93,8 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
               .at_least(1'000'000),
           field("drift_ppm", &Config::drift_ppm,
                 "The assumed maximum difference between clock rates, in parts per million.")
-              .at_most(900'000),
+              .at_most(900'000)
+              .only_if(&Config::lease, "lease is null, and only a lease relies on clocks"),
           field("voters", &Config::voters,
                 "How many members start as voters, counted from the first; 0 for all. The others "
                 "learn "
@@ -112,11 +111,13 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
           field("unsafe_quorums", &Config::unsafe_quorums,
                 "Allows quorums that do not intersect, to show what goes wrong.")
               .under("Membership")
-              .group_wide(),
+              .group_wide()
+              .only_if([](auto& c) { return c.quorums != QuorumSystem{}; },
+                       "majorities always intersect"),
           field("machine", &Config::machine, "The state machine that the log drives.").group_wide(),
           field("bug", &Config::bug,
                 "Runs a mutant with this bug; none runs the algorithm as published.")} +
-      flow_fields + snapshot_fields;
+      flow_fields() + snapshot_fields();
 };
 
 }  // namespace ballast::multi_paxos

@@ -31,9 +31,6 @@ struct Config : AlgorithmConfig {
     return quorum_problem(quorums, peers.members().size(), unsafe_quorums);
   }
   void vary(Stream& random, Duration round_trip) override;
-  void notes(const Peers&, Notes notes) const override {
-    if (quorums == QuorumSystem{}) notes.unused({"unsafe_quorums"}, "majorities always intersect");
-  }
   // Each of the two phases takes a round trip.
   std::size_t request_hops(std::size_t) const override { return 4; }
 
@@ -58,7 +55,9 @@ struct Config : AlgorithmConfig {
           .group_wide(),
       field("unsafe_quorums", &Config::unsafe_quorums,
             "Allows quorums that do not intersect, to show what goes wrong.")
-          .group_wide(),
+          .group_wide()
+          .only_if([](auto& c) { return c.quorums != QuorumSystem{}; },
+                   "majorities always intersect"),
       field("bug", &Config::bug,
             "Runs a mutant with this bug; none runs the algorithm as published.")};
 };

@@ -149,31 +149,16 @@ void Config::vary(Stream& random, Duration round_trip) {
 }
 
 void Config::notes(const Peers& peers, Notes notes) const {
-  if (quorums == QuorumSystem{}) notes.unused({"unsafe_quorums"}, "majorities always intersect");
-  if (!peers.may_be_asked(Operation::read))
-    notes.unused({"follower_reads"}, "the clients do not read");
   if (!deduplicate && peers.gets_retried_updates)
     notes.add("writes_may_repeat", "deduplicate",
               "is off, so a write that a client retries may take effect twice; with "
               "workload.retry_after: null, clients send each write once, as etcd's Go client does");
   note_slow_catch_up(commands_per_batch(peers.value_size), "election_timeout", election_timeout.min,
                      peers, notes);
-  if (!forward_requests) notes.unused({"request_timeout"}, "forward_requests is off");
   if (is_product && peers.has_slow_disk)
     notes.add("product_syncs_database", "like",
               "differs from etcd on a slow disk: etcd also syncs its database, so its slowest "
               "answers take up to four times as long");
-  if (bug.name.starts_with("read_") &&
-      (reads == Reads::log || !peers.may_be_asked(Operation::read)))
-    notes.unused({"bug"}, "no read bypasses the log; set reads, and let the workload read");
-  if (reads != Reads::lease) notes.unused({"clock_drift"}, "only reads: lease relies on clocks");
-  if (snapshot_after == 0) {
-    constexpr std::string_view why = "snapshot_after is 0, so no node takes a snapshot";
-    notes.unused({"snapshot_size"}, why);
-    if (!is_product) notes.unused({"trailing_entries", "compaction_pause"}, why);
-  } else if (!is_product && !has_data(peers.value_size)) {
-    notes.unused({"compaction_pause"}, "a snapshot has no chunks; set snapshot_size");
-  }
 }
 
 }  // namespace ballast::raft

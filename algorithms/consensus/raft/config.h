@@ -252,6 +252,10 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "raft";
+  static constexpr Applies with_snapshots{&Config::snapshot_after,
+                                          "snapshot_after is 0, so no node takes a snapshot"};
+  static constexpr Applies with_compaction{
+      [](auto& c) { return c.snapshot_after > 0 || c.is_product; }, with_snapshots.why_not};
   static constexpr auto fields =
       Fields{
           field("election_timeout", &Config::election_timeout,
@@ -287,7 +291,8 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
                 "With forward_requests, the time after which a node gives up a request, at its "
                 "next message or timer; null: 5s more than the longest election timeout.")
               .under("Timing")
-              .at_least(1'000'000),
+              .at_least(1'000'000)
+              .only_if(&Config::forward_requests, "forward_requests is off"),
           field("peer_timeout", &Config::peer_timeout,
                 "Over TCP, a node replaces a stalled connection once that peer has been silent for "
                 "this long; null to wait for TCP's retransmissions.")
@@ -327,12 +332,16 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
           field("follower_reads", &Config::follower_reads,
                 "Whether followers answer reads, at a read index that they ask their leader for "
                 "(dissertation 6.4).")
-              .under("Throughput"),
+              .under("Throughput")
+              .only_if([](const Peers& peers) { return peers.may_be_asked(Operation::read); },
+                       "the clients do not read"),
           field("clock_drift", &Config::clock_drift,
                 "The largest clock drift that reads: lease tolerates, as a share of true time. A "
                 "larger value shortens the lease.")
               .under("Timing")
-              .at_most(1),
+              .at_most(1)
+              .only_if([](auto& c) { return c.reads == Reads::lease; },
+                       "only reads: lease relies on clocks"),
           field("snapshot_after", &Config::snapshot_after,
                 "The number of applied entries after which a node takes a snapshot (7); 0 for "
                 "never.")
@@ -341,7 +350,13 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
           field("compaction_pause", &Config::compaction_pause,
                 "For how long a node drops no entries after it has sent a chunk of a snapshot. "
                 "With like, this is etcd's 30s, and trailing_entries is 5000.")
-              .under("Snapshots"),
+              .under("Snapshots")
+              .applies(with_compaction)
+              .only_if(
+                  [](auto& c, const Peers& peers) {
+                    return c.is_product || c.has_data(peers.value_size);
+                  },
+                  "a snapshot has no chunks; set snapshot_size"),
           field("voters", &Config::voters,
                 "The number of initial voters, counted from the first member; 0 for all. The other "
                 "members wait to be added (dissertation 4).")
@@ -382,11 +397,19 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
           field("unsafe_quorums", &Config::unsafe_quorums,
                 "Allows quorums that do not intersect, to show the consequences.")
               .under("Membership")
-              .group_wide(),
+              .group_wide()
+              .only_if([](auto& c) { return c.quorums != QuorumSystem{}; },
+                       "majorities always intersect"),
           field("machine", &Config::machine, "The state machine that the log drives (8).")
               .group_wide(),
-          field("bug", &Config::bug, "The mutant to run; none for the algorithm as published.")} +
-      flow_fields + snapshot_fields;
+          field("bug", &Config::bug, "The mutant to run; none for the algorithm as published.")
+              .only_if(
+                  [](auto& c, const Peers& peers) {
+                    return !c.bug.name.starts_with("read_") ||
+                           (c.reads != Reads::log && peers.may_be_asked(Operation::read));
+                  },
+                  "no read bypasses the log; set reads, and let the workload read")} +
+      flow_fields() + snapshot_fields(with_snapshots, with_compaction);
 };
 
 bool read(const Value& v, Config& out, Reader& r, const Limits& limits = {});

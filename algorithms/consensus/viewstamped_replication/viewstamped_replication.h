@@ -130,7 +130,6 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   void notes(const Peers& peers, Notes notes) const override {
     note_slow_catch_up(max_repeated(*this, peers.value_size), "view_change_timeout",
                        view_change_timeout.min, peers, notes);
-    if (!lease) notes.unused({"drift_ppm"}, "lease is null, and only a lease relies on clocks");
   }
   std::vector<TimeoutOption> timeouts(const Peers&) const override {
     return {{"view_change_timeout", view_change_timeout.min}};
@@ -162,10 +161,11 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
           field(
               "drift_ppm", &Config::drift_ppm,
               "The assumed bound on the difference between two clock rates, in parts per million.")
-              .at_most(900'000),
+              .at_most(900'000)
+              .only_if(&Config::lease, "lease is null, and only a lease relies on clocks"),
           field("machine", &Config::machine, "The state machine that the log drives.").group_wide(),
           field("bug", &Config::bug, "The mutant to run; none for the correct algorithm.")} +
-      flow_fields + snapshot_fields;
+      flow_fields() + snapshot_fields();
 };
 
 BALLAST_ENUM(Timer, view_change, commit, resend);

@@ -24,9 +24,6 @@ struct Config : AlgorithmConfig {
 
   Traits traits() const override;
   void vary(Stream& random, Duration round_trip) override;
-  void notes(const Peers&, Notes notes) const override {
-    detector.notes(notes.within("detector", detector), false);
-  }
   std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
 
   static constexpr std::string_view name = "heartbeat";

@@ -56,10 +56,4 @@ bool Config::can_reach(std::size_t goal) const {
   }
 }
 
-void Config::notes(const Peers&, Notes notes) const {
-  if (!lifeguard)
-    notes.unused({"suspicion_max_timeout_mult", "awareness_max_multiplier"}, "lifeguard is false");
-  if (gossip_nodes == 0) notes.unused({"gossip_to_the_dead"}, "gossip_nodes is 0");
-}
-
 }  // namespace ballast::detection::swim

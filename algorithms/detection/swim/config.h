@@ -45,7 +45,6 @@ struct Config : AlgorithmConfig {
   Traits traits() const override;
   void vary(Stream& random, Duration round_trip) override;
   bool can_reach(std::size_t goal) const override;
-  void notes(const Peers& peers, Notes notes) const override;
   std::vector<TimeoutOption> timeouts(const Peers&) const override {
     return {{"probe_timeout", probe_timeout}};
   }
@@ -79,12 +78,14 @@ struct Config : AlgorithmConfig {
       field("suspicion_max_timeout_mult", &Config::suspicion_max_timeout_mult,
             "Lifeguard: an unconfirmed suspicion lasts this many times the shortest.")
           .at_least(1)
-          .at_most(100),
+          .at_most(100)
+          .only_if(&Config::lifeguard, "lifeguard is false"),
       field("awareness_max_multiplier", &Config::awareness_max_multiplier,
             "Lifeguard: a node that doubts its own health stretches its probe interval by up to "
             "this factor.")
           .at_least(1)
-          .at_most(16),
+          .at_most(16)
+          .only_if(&Config::lifeguard, "lifeguard is false"),
       field("gossip_interval", &Config::gossip_interval,
             "The time between rounds of gossip while there are updates to spread.")
           .at_least(1'000)
@@ -94,7 +95,8 @@ struct Config : AlgorithmConfig {
           .at_most(100),
       field("gossip_to_the_dead", &Config::gossip_to_the_dead,
             "How long a failed member still receives gossip, so that it can refute.")
-          .at_most(one_hour),
+          .at_most(one_hour)
+          .only_if(&Config::gossip_nodes, "gossip_nodes is 0"),
       field("retransmit_mult", &Config::retransmit_mult,
             "A node sends each update this many times for each decimal digit of the group size.")
           .at_least(1)

@@ -122,23 +122,8 @@ std::string MonitorConfig::connect(const Peers& peers) {
 }
 
 void ReplicaConfig::notes(const Peers& peers, Notes notes) const {
-  const std::string why = "the scheme is " + std::string(name_of(scheme)) + "; ";
-  if (scheme == Scheme::craq)
-    notes.unused({"local_reads"}, why + "all members answer reads anyway");
-  if (scheme != Scheme::semi_synchronous)
-    notes.unused({"semi_sync_timeout"}, why + "only semi_synchronous falls back");
-  if (!waits_for_all() || is_chain())
-    notes.unused(
-        {"min_insync_replicas"},
-        why + "only synchronous and in_sync_replicas let writes wait for so many replicas");
-  if (scheme == Scheme::in_sync_replicas)
-    notes.unused({"max_in_flight"}, why + "its followers pull, one batch at a time");
-  if (!waits_for_all()) notes.unused({"unclean_election"}, why + "it has no in-sync set");
-  if (!waits_for_all() && min_replicas_to_write == 0)
-    notes.unused({"max_lag"}, why + "it has no in-sync set");
   note_slow_catch_up(commands_per_batch(peers.value_size), "detector.interval", detector.interval,
                      peers, notes);
-  detector.notes(notes.within("detector", detector, ReplicaConfig{}.detector), peers.has_detector);
 }
 
 std::vector<TimeoutOption> ReplicaConfig::timeouts(const Peers& peers) const {

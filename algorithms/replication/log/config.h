@@ -96,6 +96,9 @@ struct ReplicaConfig : AlgorithmConfig, FlowControl {
   std::size_t request_hops(std::size_t nodes) const override;
 
   static constexpr std::string_view name = "replica";
+  static constexpr Applies with_pushes{
+      [](auto& c) { return c.scheme != Scheme::in_sync_replicas; },
+      "the scheme is {scheme}; its followers pull, one batch at a time"};
   static constexpr auto fields =
       Fields{
           field(
@@ -107,27 +110,38 @@ struct ReplicaConfig : AlgorithmConfig, FlowControl {
                 "The primary, or the tail of a chain, answers reads without the log. A deposed "
                 "replica "
                 "may then return stale values. With craq, all members always do so.")
-              .group_wide(),
+              .group_wide()
+              .only_if([](auto& c) { return c.scheme != Scheme::craq; },
+                       "the scheme is {scheme}; all members answer reads anyway"),
           field("semi_sync_timeout", &ReplicaConfig::semi_sync_timeout,
                 "semi_synchronous: the wait for a backup after which the primary continues "
                 "asynchronously; null for never.")
               .group_wide()
-              .at_most(detection::one_hour),
+              .at_most(detection::one_hour)
+              .only_if([](auto& c) { return c.scheme == Scheme::semi_synchronous; },
+                       "the scheme is {scheme}; only semi_synchronous falls back"),
           field("min_insync_replicas", &ReplicaConfig::min_insync_replicas,
                 "synchronous, in_sync_replicas: writes wait while fewer replicas are in sync, the "
                 "primary included.")
               .group_wide()
-              .at_least(1),
+              .at_least(1)
+              .only_if([](auto& c) { return c.waits_for_all() && !c.is_chain(); },
+                       "the scheme is {scheme}; only synchronous and in_sync_replicas let writes "
+                       "wait for so many replicas"),
           field("max_lag", &ReplicaConfig::max_lag,
                 "A follower that is behind for this long leaves the in-sync set (Kafka's "
                 "replica.lag.time.max.ms), or no longer counts for min_replicas_to_write (Redis' "
                 "min-replicas-max-lag).")
               .at_least(1'000)
-              .at_most(detection::one_hour),
+              .at_most(detection::one_hour)
+              .only_if([](auto& c) { return c.waits_for_all() || c.min_replicas_to_write > 0; },
+                       "the scheme is {scheme}; it has no in-sync set"),
           field("unclean_election", &ReplicaConfig::unclean_election,
                 "Promotes a replica that is not in sync if all others are suspected. This loses "
                 "acknowledged writes.")
-              .group_wide(),
+              .group_wide()
+              .only_if(&ReplicaConfig::waits_for_all,
+                       "the scheme is {scheme}; it has no in-sync set"),
           field("flush_interval", &ReplicaConfig::flush_interval,
                 "synchronous, in_sync_replicas: replicas acknowledge entries from memory and flush "
                 "them this often, as Kafka's do. Writes may be lost if the whole in-sync set "
@@ -158,7 +172,7 @@ struct ReplicaConfig : AlgorithmConfig, FlowControl {
                 "that the primary last reported, as with Patroni's maximum_lag_on_failover. Unlike "
                 "there, a monitor that restarts forgets the report. null: no limit.")
               .group_wide()} +
-      flow_fields;
+      flow_fields(with_pushes);
 };
 
 // The monitors take their options from the replicas.

@@ -41,10 +41,4 @@ bool StoreConfig::can_reach(std::size_t goal) const {
   }
 }
 
-void StoreConfig::notes(const Peers&, Notes notes) const {
-  if (r == n && w == n)
-    notes.unused({"ask_all"}, "r and w equal n, so every request goes to all replicas");
-  if (zones.empty()) notes.unused({"zone_aware"}, "neither the store nor the network has zones");
-}
-
 }  // namespace ballast::replication

@@ -66,7 +66,6 @@ struct StoreConfig : AlgorithmConfig, AdmissionControl {
   std::string group_problem(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
   bool can_reach(std::size_t goal) const override;
-  void notes(const Peers& peers, Notes notes) const override;
   // A write has two rounds.
   std::size_t request_hops(std::size_t) const override { return 4; }
   std::vector<TimeoutOption> timeouts(const Peers&) const override {
@@ -90,7 +89,9 @@ struct StoreConfig : AlgorithmConfig, AdmissionControl {
                 "last_write_wins, the highest timestamp replaces all others.")
               .group_wide(),
           field("ask_all", &StoreConfig::ask_all,
-                "Sends each request to all n replicas; otherwise to r or w random ones."),
+                "Sends each request to all n replicas; otherwise to r or w random ones.")
+              .only_if([](auto& c) { return c.r != c.n || c.w != c.n; },
+                       "r and w equal n, so every request goes to all replicas"),
           field("read_repair", &StoreConfig::read_repair,
                 "A read updates the replicas that returned old versions."),
           field("hinted_handoff", &StoreConfig::hinted_handoff,
@@ -116,7 +117,9 @@ struct StoreConfig : AlgorithmConfig, AdmissionControl {
               .group_wide(),
           field("zone_aware", &StoreConfig::zone_aware,
                 "Whether the replicas of a key spread over zones.")
-              .group_wide(),
+              .group_wide()
+              .only_if([](auto& c) { return !c.zones.empty(); },
+                       "neither the store nor the network has zones"),
           field("virtual_nodes", &StoreConfig::virtual_nodes,
                 "The number of points that each member has on the ring.")
               .group_wide()

@@ -29,7 +29,8 @@ struct AlgorithmInfo {
   // These user events are known before a run. A program may state others too.
   std::span<const std::string_view> events = {};
   std::span<const std::string_view> timers = {};
-  ConfigSpec config;  // how the options are read, described and written
+  ConfigSpec config;                 // how the options are read, described and written
+  NoteUnused note_unused = nullptr;  // null for a program
   const AlgorithmConfig& (*view)(const std::any& config) = nullptr;
   std::unique_ptr<Process> (*make)(const std::any& config) = nullptr;
   bool connects = false;  // the Config overrides connect()

@@ -143,13 +143,8 @@ std::vector<std::string> problems_of(Scenario& scenario, const NodeGroup& group)
           R"( takes commands only from the fault "administer", and not from workload.script)");
     if (spec->voters && Site(scenario.peers_of(group)).nodes_of(group.name).back().value > 63)
       problems.emplace_back(".voters can follow only the nodes up to n63");
-    if (spec->handles_corruption && group.count < 3)
-      scenario.notes.push_back(
-          no_effect_note(formatted("nodes.{}.handles_corruption", group.name),
-                         "sweeps damage only a minority, which needs three nodes"));
-    if (spec->client && !is_asked)
-      scenario.notes.push_back(
-          no_effect_note(formatted("nodes.{}.client", group.name), "no workload asks this group"));
+    note_unused(Notes(scenario.notes), "nodes." + group.name, *spec,
+                ServerFacts{.is_asked = is_asked, .has_minority = group.count >= 3});
   } else if (group.program ? group.program->dialect != nullptr
                            : group.forwards() || (!group.algorithm->operations.empty() &&
                                                   !group.traits().answers_http)) {

@@ -52,7 +52,7 @@ constexpr std::array commands_of_servers{Administration::transfer_leadership,
 
 template <class Spec>
 void read_members(ObjectReader& object, Spec& spec) {
-  Spec::fields.each([&]<class T>(const Field<Spec, T>& field) {
+  Spec::fields.each([&]<class T, class C>(const Field<Spec, T, C>& field) {
     object.read_member(field, &(spec.*field.member), &read_erased<T>);
   });
 }

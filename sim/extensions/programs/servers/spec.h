@@ -212,6 +212,12 @@ struct VersionSpec {
             "Other values for placeholders. Each file whose text changes with them is replaced.")};
 };
 
+// The context of the conditions of ServerSpec; see sim/protocol/notes.h.
+struct ServerFacts {
+  bool is_asked = false;
+  bool has_minority = false;
+};
+
 struct ServerSpec {
   Named<FileLines> files;
   RealFileList real_files;
@@ -279,7 +285,8 @@ struct ServerSpec {
       field("coverage", &ServerSpec::coverage,
             "For a server: up to 64 coverage goals by name, each with the pattern of the log line "
             "that reaches it. A sweep lists the goals that no run has reached."),
-      field("client", &ServerSpec::client, "For a server: how the workload's requests reach it."),
+      field("client", &ServerSpec::client, "For a server: how the workload's requests reach it.")
+          .only_if(&ServerFacts::is_asked, "no workload asks this group"),
       field("max_timeout", &ServerSpec::max_timeout,
             "For a server: its longest timeout for a silent peer. Random faults scale with it.")
           .at_least(1'000'000)
@@ -301,7 +308,9 @@ struct ServerSpec {
             "Otherwise the node crashes."),
       field("handles_corruption", &ServerSpec::handles_corruption,
             "For a server: whether the group promises right answers although files of a minority "
-            "are damaged. Sweeps then flip bits and truncate files, and a damaged server may end."),
+            "are damaged. Sweeps then flip bits and truncate files, and a damaged server may end.")
+          .only_if(&ServerFacts::has_minority,
+                   "sweeps damage only a minority, which needs three nodes"),
       field("file_system", &ServerSpec::file_system,
             "For a server: the guarantees in a power loss. posix promises only what was synced.")};
 };

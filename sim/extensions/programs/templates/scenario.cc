@@ -92,10 +92,6 @@ class TemplateValidator {
     for (const FieldSpec* field : changed_fields(workload_, Workload::for_template())) {
       if (std::ranges::count(usable, field->name) == 0)
         refuse(formatted("workload.{}", field->name));
-      if (workload_.script &&
-          (field->name == "arrivals" || field->name == "start" || field->name == "stop"))
-        scenario_.notes.push_back(
-            no_effect_note(formatted("workload.{}", field->name), "the script lists every start"));
     }
     if (workload_.jobs) refuse(workload_.jobs.path());
     if (scenario_.statistics) refuse(StatisticsSpec::name);
