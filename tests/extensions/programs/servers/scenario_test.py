@@ -4,7 +4,8 @@ import re
 
 import pytest
 
-from python_server import CLIENT, PYTHON, RESTART, SCRIPT, USUAL, ServerCase, server, store
+from python_server import (CLIENT, PYTHON, RESTART, SCRIPT, USUAL, ServerCase, server, store,
+                           template)
 from notes import notes_in, require_note
 from simulator import require_entry
 
@@ -41,6 +42,21 @@ class Templates(ServerCase):
             "<n2>", "<n3>", " 192.168.0.9 n2"])
         (self.folder / "t").unlink()
         self.assertTrue(self.command_json("replay out --allow-programs", 0)["reproduced"])
+
+    def test_keys_without_an_effect_get_notes(self):
+        def noted(scenario):
+            (self.folder / "s.json").write_text(json.dumps(scenario))
+            told, = self.command_json("validate s.json --allow-programs", 0)["files"]
+            return {note["setting"] for note in notes_in(told, "no_effect")}
+
+        scenario = store(handles_corruption=True)
+        self.assertEqual(noted(scenario), {"nodes.s.handles_corruption"})
+        scenario["nodes"]["s"]["count"] = 3
+        del scenario["workload"]
+        self.assertEqual(noted(scenario), {"nodes.s.client"})
+        scripted = template({"parallel_driver_a": "true"}, arrivals={"poisson": "10/s"}, stop="2s",
+                            script=[{"at": "1s", "custom": "parallel_driver_a"}], timeout="1s")
+        self.assertEqual(noted(scripted), {"workload.arrivals", "workload.stop"})
 
     def test_every_mistake_has_its_error(self):
         wrong = store(roles={"a": "("}, facts={"committed": "(?P<index>.)", "a*b": "x"},
