@@ -51,6 +51,7 @@ NamedRun find_run(const std::string& path, const Arguments& arguments,
   std::optional<StoredDocument> first =
       parse_stored(sources.texts[0].text, sources.texts[0].name, problems);
   if (!first) throw problems.to_error();
+  run.replacements = std::move(first->replacements);
   std::optional<Value> value = std::move(first->value);
   if (sources.texts.size() == 2 || value->find("scenario") != nullptr) {
     run.repro = read_sources(sources, problems, {arguments.text("--program")});

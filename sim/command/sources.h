@@ -22,7 +22,8 @@ void mention_previous(const ResultDirectory& directory);
 // A run given as a result directory, a repro.json, a scenario, or FILE@SEED.
 struct NamedRun {
   Scenario scenario;
-  std::optional<Repro> repro;  // set if the expected outcome is known
+  std::optional<Repro> repro;      // set if the expected outcome is known
+  std::vector<Note> replacements;  // See StoredDocument.
 };
 // Reads --recordings and --program. Throws InputError.
 // Each of the `changes` is an assignment as for --set.

@@ -67,8 +67,7 @@ std::string_view before_last_words(std::string_view line) {
 }
 
 // Returns the number of the first line that differs, or 0.
-std::uint64_t first_difference(const std::string& one, const std::string& other, bool is_older) {
-  std::ifstream a(one, std::ios::binary);
+std::uint64_t first_difference(std::istream& a, const std::string& other) {
   std::ifstream b(other, std::ios::binary);
   std::string line_of_a;
   std::string line_of_b;
@@ -76,8 +75,6 @@ std::uint64_t first_difference(const std::string& one, const std::string& other,
     const bool more = static_cast<bool>(std::getline(a, line_of_a));
     if (more != static_cast<bool>(std::getline(b, line_of_b))) return line;
     if (!more) return 0;
-    if (is_older && line_of_b == cut_history_line) return 0;
-    if (is_older && agrees_with_older_history(line_of_a, line_of_b)) line_of_b = line_of_a;
     // The files may differ only in the final newline.
     if (before_last_words(line_of_a) != before_last_words(line_of_b) || a.eof() != b.eof())
       return line;
@@ -109,11 +106,12 @@ std::vector<Altered> find_altered(const std::string& directory) {
   record_run(*scenario, {recording_of(there("trace.jsonl"))}, again);
   for (const std::string_view file : evidence_files) {
     if (!fs::is_regular_file(there(file), ignored)) continue;
-    if (file == "trace.jsonl" && read_stored_text(there(file)).was_older) {
+    const std::unique_ptr<std::istream> lines = open_to_compare(there(file), again.place(file));
+    if (lines == nullptr) {
       altered.push_back({std::string(file), 0});
       continue;
     }
-    const std::uint64_t line = first_difference(there(file), again.place(file), stored->was_older);
+    const std::uint64_t line = first_difference(*lines, again.place(file));
     if (line > 0) altered.push_back({std::string(file), line});
   }
   return altered;

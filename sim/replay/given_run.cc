@@ -11,15 +11,14 @@ namespace ballast {
 
 GivenRun::GivenRun(const std::string& path, const Arguments& arguments,
                    const std::vector<std::string>& changes)
-    : path_(path), is_changed_(!changes.empty()) {
+    : path_(path), is_changed_(!changes.empty()), has_given_program_(arguments.has("--program")) {
   try {
     named_ = find_run(path, arguments, changes);
   } catch (const InputError& error) {
     // With the user's consent, the run may well repeat.
     const bool lacks_consent =
         std::ranges::count(error.reports, ErrorCode::not_allowed, &ErrorReport::code) > 0;
-    if (lacks_consent || error.exit_code == ExitCode::no_input || arguments.has("--program") ||
-        !stored())
+    if (lacks_consent || error.exit_code == ExitCode::no_input || has_given_program_ || !stored())
       throw;
     unreadable_ = error;
   }
@@ -35,6 +34,14 @@ std::optional<RunOutcome> GivenRun::repeat(Recorder* recorder) const {
   RunOutcome outcome = run(named_->scenario, demands_of(named_->scenario), {.recorder = recorder});
   if (named_->repro && named_->repro->fingerprint != outcome.fingerprint) return std::nullopt;
   return outcome;
+}
+
+bool GivenRun::prefers_trace_to(const RunOutcome& repeated) const {
+  if (!named().repro || has_given_program_) return false;
+  const Comparison compared = compare(*named().repro, repeated);
+  const bool is_as_recorded =
+      compared.same_violation && compared.same_program && compared.changed_files.empty();
+  return !is_as_recorded && stored() && stored()->trace();
 }
 
 InputError GivenRun::why_not_repeated() const {
@@ -54,6 +61,10 @@ const std::optional<StoredRun>& GivenRun::stored() const {
 const StoredRun& GivenRun::stored_with_trace() const {
   if (!stored() || !stored()->trace()) throw why_not_repeated();
   return *stored();
+}
+
+std::vector<Note> GivenRun::replacements() const {
+  return named_ ? named_->replacements : std::vector<Note>();
 }
 
 Note GivenRun::note_on_stored() const {

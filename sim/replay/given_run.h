@@ -25,6 +25,9 @@ class GivenRun {
 
   // Runs the scenario. Returns nothing unless that gives the run that was recorded.
   std::optional<RunOutcome> repeat(Recorder* recorder = nullptr) const;
+  // Whether the stored trace says what this repeat does not. A fingerprint covers neither the
+  // verdict nor the logs, which another version or a changed program may give otherwise.
+  bool prefers_trace_to(const RunOutcome& repeated) const;
   // Returns the error for a command that cannot do without repeat().
   InputError why_not_repeated() const;
 
@@ -32,12 +35,15 @@ class GivenRun {
   const std::optional<StoredRun>& stored() const;
   // Returns the folder of a run that repeat() has failed on, and refuses one without a trace.
   const StoredRun& stored_with_trace() const;
+  // Returns the notes on those settings of a stored scenario that have no exact successor.
+  std::vector<Note> replacements() const;
   // Says that the run does not repeat, and what a command works from instead.
   Note note_on_stored() const;
 
  private:
   std::string path_;
   bool is_changed_;
+  bool has_given_program_;
   std::optional<NamedRun> named_;
   InputError unreadable_;
   // Most commands never need the files, and a trace is large.

@@ -68,12 +68,13 @@ std::vector<TraceRecord> worded(const NamedTrace& named, RecordRange wanted) {
 }  // namespace
 
 std::optional<Divergence> stored_divergence(const NamedTrace& a, const NamedTrace& b,
-                                            std::size_t context) {
+                                            OccurrenceMask wanted, std::size_t context) {
   if (a.trace == b.trace) return std::nullopt;
-  const OccurrenceMask kinds = traced_occurrences(std::min(a.trace.level(), b.trace.level()));
+  const OccurrenceMask kinds =
+      wanted & traced_occurrences(std::min(a.trace.level(), b.trace.level()));
   std::vector<TraceGap> gaps;
-  std::vector<ComparedRecord> of_a = compared_records(a.trace, kinds & all_occurrences, gaps);
-  std::vector<ComparedRecord> of_b = compared_records(b.trace, kinds & all_occurrences, gaps);
+  std::vector<ComparedRecord> of_a = compared_records(a.trace, kinds, gaps);
+  std::vector<ComparedRecord> of_b = compared_records(b.trace, kinds, gaps);
   const auto is_in_gap = [&](const ComparedRecord& record) {
     return std::ranges::any_of(
         gaps, [&](const TraceGap& gap) { return gap.from <= record.at && record.at <= gap.to; });

@@ -14,10 +14,10 @@ struct NamedTrace {
   Names names;
 };
 
-// Compares the kinds of records that both traces have, at the times that both cover. Returns
-// nothing if those agree.
+// Compares those of the `wanted` kinds of records that both traces have, at the times that both
+// cover. Returns nothing if those agree.
 std::optional<Divergence> stored_divergence(const NamedTrace& a, const NamedTrace& b,
-                                            std::size_t context);
+                                            OccurrenceMask wanted, std::size_t context);
 
 // Runs a scenario for the beginning of its trace.
 StoredTrace beginning_of_trace(const Scenario& scenario, TraceLevel level);

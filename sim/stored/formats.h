@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 namespace ballast {
 
@@ -16,5 +17,9 @@ struct StoredFormats {
 };
 
 inline constexpr StoredFormats present_formats{.run = 3, .repro = 1, .trace = 8, .sweep = 4};
+
+// This last line of a history keeps `ballast check` from passing a part for the whole.
+inline constexpr std::string_view cut_history_line =
+    R"({"type":"info","process":"nemesis","f":"history_cut_short"})";
 
 }  // namespace ballast

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <charconv>
 #include <filesystem>
+#include <fstream>
 #include <span>
+#include <sstream>
 #include <utility>
 
 #include "sim/base/escape.h"
@@ -92,8 +94,13 @@ Identity identify_summary(Value& summary) {
   const auto is_text = [](const Value* each) { return each->is(Value::Kind::string); };
   const bool has_old_lists = !all_at(summary, "lines.*.points").empty() ||
                              std::ranges::any_of(all_at(summary, "warnings.*"), is_text);
-  const std::size_t own_step = summary.find("asked_metrics") == nullptr ? 0 : has_old_lists ? 1 : 3;
-  return {part, nullptr, std::span(steps()).subspan(own_step + 1)};
+  // These are the numbers of the steps that follow the early 0.2.0, the later one, and 0.4.0.
+  constexpr std::size_t after_early_0_2 = 1;
+  constexpr std::size_t after_0_2 = 2;
+  constexpr std::size_t after_0_4 = 4;
+  std::size_t first_missing = has_old_lists ? after_0_2 : after_0_4;
+  if (summary.find("asked_metrics") == nullptr) first_missing = after_early_0_2;
+  return {part, nullptr, std::span(steps()).subspan(first_missing)};
 }
 
 bool is_repro(const Value& document) {
@@ -201,6 +208,31 @@ StoredText upgraded_table(std::string text, const std::string& path) {
   return {table_of_rows(rows), true};
 }
 
+// The traces of two formats word the same run differently.
+bool is_older_trace(const std::string& file) {
+  std::ifstream in(file, std::ios::binary);
+  std::string header;
+  std::getline(in, header);
+  return !steps_after(&StoredFormats::trace, json(header), "").empty();
+}
+
+// Up to version 0.3.0, a request that had failed gave no reason, and no history was cut short.
+std::string completed_history(std::string_view older, std::string_view present) {
+  std::string completed;
+  while (!older.empty()) {
+    const std::string_view line = take_line(older);
+    const std::string_view now = take_line(present);
+    const std::size_t reason = now.rfind(R"(,"error":{"reason":)");
+    const bool lacks_only_reason =
+        reason != std::string_view::npos && line == std::string(now.substr(0, reason)) + "}";
+    const bool is_cut = now == cut_history_line;
+    completed += is_cut || lacks_only_reason ? now : line;
+    completed += '\n';
+    if (is_cut) break;
+  }
+  return completed;
+}
+
 }  // namespace
 }  // namespace stored
 
@@ -245,10 +277,15 @@ StoredText read_stored_text(const std::string& file) {
   return {std::move(text)};
 }
 
-// Up to version 0.3.0, a request that had failed gave no reason.
-bool agrees_with_older_history(std::string_view older, std::string_view present) {
-  const std::size_t error = present.rfind(R"(,"error":{"reason":)");
-  return error != std::string_view::npos && older == std::string(present.substr(0, error)) + "}";
+std::unique_ptr<std::istream> open_to_compare(const std::string& file,
+                                              const std::string& repeated) {
+  if (file.ends_with("trace.jsonl")) {
+    if (stored::is_older_trace(file)) return nullptr;
+  } else if (!stored::steps_of_folder(file).empty()) {
+    return std::make_unique<std::istringstream>(
+        stored::completed_history(stored::required_text(file), stored::required_text(repeated)));
+  }
+  return std::make_unique<std::ifstream>(file, std::ios::binary);
 }
 
 }  // namespace ballast

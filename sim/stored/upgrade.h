@@ -2,6 +2,8 @@
 // comes through here, so no other code knows an old format. No file is ever rewritten.
 #pragma once
 
+#include <istream>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -43,7 +45,9 @@ struct StoredText {
 StoredDocument read_stored_document(const std::string& file);
 StoredText read_stored_text(const std::string& file);
 
-// Whether two lines of history.jsonl say the same, if an older version has written the first.
-bool agrees_with_older_history(std::string_view older, std::string_view present);
+// Opens a trace.jsonl or a history.jsonl, to compare it line by line with the file that a repeat of
+// the run has written. What an older version did not record is taken from that file. Returns null
+// if the two cannot be compared. Throws InputError.
+std::unique_ptr<std::istream> open_to_compare(const std::string& file, const std::string& repeated);
 
 }  // namespace ballast

@@ -118,6 +118,44 @@ def test_diff_sees_a_stored_record_that_the_fingerprint_does_not_cover():
     assert not data("diff", "a", "b", code=1)["same"]
 
 
+def edit(file, **members):
+    path = pathlib.Path(file)
+    path.write_text(json.dumps(json.loads(path.read_text()) | members))
+
+
+def test_a_verdict_that_this_version_would_not_give_is_still_the_stored_one():
+    record("a", 1)
+    shutil.copytree("a", "b")
+    verdict = "held" if data("show", "a")["verdict"] != "held" else "inconclusive"
+    for file in pathlib.Path("b").glob("*.json"):
+        if "verdict" in json.loads(file.read_text()):
+            edit(file, verdict=verdict, tool="ballast 0.4.0-rc")
+    shown = data("show", "b")
+    assert shown["verdict"] == verdict
+    require_note(shown, "stored_run")
+    assert verdict in data("replay", "b")["headline"]
+    assert not data("diff", "a", "b", code=1)["same"]
+    assert not data("diff", "s.json", "b", code=1)["same"]
+
+
+@pytest.mark.gate
+@pytest.mark.needs("programs", "host")
+def test_the_stored_logs_count_although_the_fingerprint_is_the_same(allow_programs):
+    server = {"server": "sh a.sh", "ready": True, "real_files": ["a.sh"], "max_timeout": "100ms"}
+    pathlib.Path("app.json").write_text(json.dumps({"duration": "1s", "nodes": {"app": server}}))
+    for word in "paid", "lost":
+        pathlib.Path("a.sh").write_text(f"echo {word}; exec sleep infinity\n")
+        fingerprint = data("run", "app.json", "--out", word, code=(0, 2))["fingerprint"]
+    assert data("replay", "paid")["fingerprint"] == fingerprint
+    shown = data("show", "paid")
+    require_note(shown, "stored_run")
+    assert "paid" in json.dumps(shown["records"]) and "lost" not in json.dumps(shown["records"])
+    edit("paid/summary.json", tool="ballast 0.4.0-rc")
+    assert data("diff", "lost", "app.json")["same"]
+    for other in "lost", "app.json":
+        assert "paid" in data("diff", "paid", other, code=1)["a"][0]["what"]
+
+
 @pytest.mark.parametrize("old, new", [
     ('"node":"n2"', '"node":"n77"'), ('"what":"sent"', '"what":"sung"'), ('"peer":"n1",', ""),
     ('"time":0,"event":2', '"time":-5,"event":2'), ('"changed":{"/', '"changed":{"/no/'),

@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 
-from notes import require_note
+from notes import notes_in, require_note
 from simulator import ROOT, ballast, merge_refusals, refusal
 from store import SERVICE_FIX, SYSTEM_PATH, without_line
 
@@ -57,7 +57,7 @@ def open_with_each_command(run):
         return False
     shown = data("show", run)
     assert shown["records"] and shown["verdict"] == summary["verdict"]
-    assert ("notes" in shown) != replay["reproduced"]
+    assert bool(notes_in(shown, "stored_run")) != replay["reproduced"]
     formats = ["perfetto", "openmetrics"]
     if summary["operations"]["invoked"] > 0:
         formats += ["edn", "zipkin", "otlp"]
@@ -92,6 +92,17 @@ def test_a_replay_says_if_a_successor_gives_another_run(run):
     if not replay["reproduced"]:
         require_note(replay, "setting_replaced")
     require_note(data("run", run / "scenario.resolved.json", "--out", "out"), "setting_replaced")
+    require_note(data("show", run / "scenario.resolved.json"), "setting_replaced")
+
+
+def test_a_sweep_and_a_shrinking_name_the_replaced_settings_of_a_failure(folder):
+    run = VERSIONS / "0.2.0/models/run_violated"
+    note = require_note(data("shrink", run, "--for", "1s", "--out", "out"), "setting_replaced")
+    (folder / "corpus").mkdir()
+    shutil.copy(run / "repro.json", "corpus/a.repro.json")
+    sweep = ballast("sweep", run.with_name("web.json"), "--seeds", "1", "--profile", "none",
+                    "--corpus", "corpus", code=1)
+    assert note["message"] in sweep.stderr
 
 
 @pytest.mark.needs("programs", "host")

@@ -13,6 +13,7 @@
 #include "sim/output/record/trace.h"
 #include "sim/output/result.h"
 #include "sim/run/run.h"
+#include "sim/stored/formats.h"
 
 namespace ballast {
 
@@ -27,11 +28,9 @@ struct RecordingOptions {
   RunProgress* progress = nullptr;  // also hears the repeats of the run
 };
 
-// Beside a trace below the level `full`, a history ends after this many bytes. Its last line then
-// says so, and keeps `ballast check` from passing a part for the whole.
+// Beside a trace below the level `full`, a history ends after this many bytes. Its last line is
+// then cut_history_line.
 inline constexpr std::uint64_t max_history_bytes = 40'000'000;
-inline constexpr std::string_view cut_history_line =
-    R"({"type":"info","process":"nemesis","f":"history_cut_short"})";
 
 // The history goes to its stream as it comes, so that memory does not grow with it; without a
 // stream it is not written. Trace and metrics are taken from here when the run is over.

@@ -37,12 +37,15 @@ struct DiffSide {
 
   void repeat() {
     const std::optional<RunOutcome> repeated = given.repeat();
-    repeats = repeated.has_value();
-    if (repeated || given.stored()) {
-      outcome = repeated ? *repeated : given.stored()->outcome();
+    repeats = repeated && !given.prefers_trace_to(*repeated);
+    if (given.stored()) {
+      outcome = given.stored()->outcome();
+    } else if (repeated) {
+      outcome = *repeated;
     } else {
       outcome.fingerprint = given.named().repro->fingerprint;
       outcome.prefixes = given.named().repro->prefixes;
+      outcome.verdict = given.named().repro->verdict;
     }
   }
   bool has_stored_trace() const { return given.stored() && given.stored()->trace(); }
@@ -50,7 +53,7 @@ struct DiffSide {
   std::string path;
   GivenRun given;
   bool repeats = false;
-  RunOutcome outcome;  // If the run does not repeat, this is what was recorded.
+  RunOutcome outcome;  // This is what was stored, if anything was.
 };
 
 constexpr std::size_t context_lines = 3;
@@ -62,12 +65,20 @@ std::optional<StoredTrace> comparable_trace(const DiffSide& side, const DiffSide
   return beginning_of_trace(side.given.outline(), other.given.stored()->trace()->level());
 }
 
+// Two versions may word the same events differently, but logs are the programs' own words.
+OccurrenceMask comparable_kinds(const DiffSide& a, const DiffSide& b) {
+  const bool has_same_events = a.outcome.fingerprint == b.outcome.fingerprint;
+  const bool has_one_writer = a.has_stored_trace() && b.has_stored_trace() &&
+                              a.given.stored()->tool() == b.given.stored()->tool();
+  return has_same_events && !has_one_writer ? mask_of(OccurrenceKind::logged) : all_occurrences;
+}
+
 std::optional<Divergence> divergence_of_traces(const DiffSide& a, const DiffSide& b) {
   const std::optional<StoredTrace> of_a = comparable_trace(a, b);
   const std::optional<StoredTrace> of_b = comparable_trace(b, a);
   if (!of_a || !of_b) return std::nullopt;
   return stored_divergence({*of_a, Names(a.given.outline())}, {*of_b, Names(b.given.outline())},
-                           context_lines);
+                           comparable_kinds(a, b), context_lines);
 }
 
 // `where` is followed by the event.
@@ -87,13 +98,21 @@ Result diverging_records(std::string_view where, const Divergence& parted, const
                    {"b", records_cell(parted.b, of_b)}}};
 }
 
+// Returns the end of a headline.
+std::string differing_verdicts(const DiffSide& a, const DiffSide& b) {
+  if (a.outcome.verdict == b.outcome.verdict) return {};
+  return formatted("; the verdict of A is {}, and that of B {}", name_of(a.outcome.verdict),
+                   name_of(b.outcome.verdict));
+}
+
 // No record shows the difference, so only the hashes of the prefixes locate it.
 Result diverging_fingerprints(const DiffSide& a, const DiffSide& b) {
   const CommonPrefix common = common_prefix(a.outcome.prefixes, b.outcome.prefixes);
   return {
-      .headline = formatted("the runs diverge after event {}{}, in something that was not stored",
+      .headline = formatted("the runs diverge after event {}{}, in something that was not stored{}",
                             with_commas(common.same_until),
-                            common.differs_at ? " and by " + with_commas(*common.differs_at) : ""),
+                            common.differs_at ? " and by " + with_commas(*common.differs_at) : "",
+                            differing_verdicts(a, b)),
       .data = {{"same", false}, {"event", ResultCell()}, {"diverged_after", common.same_until}}};
 }
 
@@ -112,13 +131,13 @@ DiffAnswer compare_sides(const DiffSide& a, const DiffSide& b) {
         first_divergence(a.given.outline(), a.outcome, b.given.outline(), b.outcome, context_lines);
     return {diverging_records("the runs diverge", parted, a, b), false, parted.event};
   }
-  // A fingerprint leaves out the logs of servers. Two versions may word the same run differently.
-  const bool must_look = !same || (a.has_stored_trace() && b.has_stored_trace() &&
-                                   a.given.stored()->tool() == b.given.stored()->tool());
-  if (const std::optional<Divergence> parted =
-          must_look ? divergence_of_traces(a, b) : std::nullopt)
+  if (const std::optional<Divergence> parted = divergence_of_traces(a, b))
     return {diverging_records("the stored traces first differ", *parted, a, b)};
   if (!same) return {diverging_fingerprints(a, b)};
+  if (const std::string verdicts = differing_verdicts(a, b); !verdicts.empty()) {
+    return {{.headline = "the runs have the same events" + verdicts,
+             .data = {{"same", false}, {"event", ResultCell()}}}};
+  }
   return {{.headline = "the same run, bit for bit", .data = {{"same", true}}},
           true,
           both_repeat ? std::optional<std::uint64_t>(0) : std::nullopt};

@@ -24,8 +24,14 @@ namespace {
 std::string sentence(const Repro& expected, const RunOutcome& outcome, const Comparison& compared) {
   const std::string other = "another program than the one that was recorded";
   if (compared.same_fingerprint) {
-    return formatted("reproduced, bit for bit (fingerprint {}){}", to_hex(outcome.fingerprint),
-                     compared.same_program ? "" : ", by " + other);
+    // Within a version, only a kept failure has another verdict than its run.
+    const bool is_judged_anew =
+        expected.verdict != outcome.verdict && expected.tool != tool_version();
+    return formatted("reproduced, bit for bit (fingerprint {}){}{}", to_hex(outcome.fingerprint),
+                     compared.same_program ? "" : ", by " + other,
+                     is_judged_anew ? formatted(", but {} has stored the verdict {}",
+                                                visible(expected.tool), name_of(expected.verdict))
+                                    : "");
   }
   std::string why =
       formatted("; first divergence between event {} and {}", with_commas(compared.diverged_after),

@@ -36,8 +36,8 @@ RunOutcome Rerun::record(Recorder& recorder) {
 
 const StoredRun* Rerun::record_or_stored(Recorder& recorder) {
   std::optional<RunOutcome> outcome = given_.repeat(&recorder);
-  if (!outcome) stored_ = &given_.stored_with_trace();
-  outcome_ = outcome ? std::move(*outcome) : stored_->outcome();
+  if (!outcome || given_.prefers_trace_to(*outcome)) stored_ = &given_.stored_with_trace();
+  outcome_ = stored_ != nullptr ? stored_->outcome() : std::move(*outcome);
   return stored_;
 }
 
@@ -46,7 +46,7 @@ std::string Rerun::headline() const {
 }
 
 std::vector<Note> Rerun::notes() const {
-  return stored_ != nullptr ? std::vector{given_.note_on_stored()} : std::vector<Note>();
+  return stored_ != nullptr ? std::vector{given_.note_on_stored()} : given_.replacements();
 }
 
 Excerpt Rerun::excerpt(const Arguments& arguments, ExcerptOptions options) {

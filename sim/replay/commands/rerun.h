@@ -40,7 +40,8 @@ class Rerun {
   std::uint64_t id() const { return outcome_.fingerprint + static_cast<std::uint64_t>(from_.ns); }
   // Returns the run's verdict in words. REQUIRES record().
   std::string headline() const;
-  // Has a note if the stored run has taken the place of a repeat.
+  // Says that the stored run has taken the place of a repeat, or else what the upgrade has
+  // replaced.
   std::vector<Note> notes() const;
 
  private:

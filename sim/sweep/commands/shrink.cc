@@ -193,8 +193,9 @@ ExitCode execute_shrink(const Arguments& arguments) {
   complain("ballast shrink: " + with_commas(wall_milliseconds() - begun) + " ms\n");
   if (format_of(arguments) == Format::text && !print(files.scenario + "\n"))
     return ExitCode::io_error;
-  return show_result(shrink_result(shrunk, files.id, path_stem, consent_arguments(arguments)),
-                     arguments, is_interrupted() ? ExitCode::interrupted : ExitCode::held);
+  Result result = shrink_result(shrunk, files.id, path_stem, consent_arguments(arguments));
+  std::ranges::copy(given.replacements, std::back_inserter(result.notes));
+  return show_result(result, arguments, is_interrupted() ? ExitCode::interrupted : ExitCode::held);
 }
 
 }  // namespace

@@ -112,6 +112,10 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
   const LoadedPlan loaded = load_plan(command);
   const Corpus corpus =
       loaded.plan.corpus.empty() ? Corpus{} : load_corpus(loaded.plan.corpus, loaded.scenarios);
+  for (const Corpus::Entry& entry : corpus.entries) {
+    for (const Note& note : entry.repro.replacements)
+      complain(formatted("ballast sweep: {}: {}\n", visible(entry.file), note.message));
+  }
   if (command.emit) return print(job_script(command, loaded)) ? ExitCode::held : ExitCode::io_error;
   ResultDirectory directory(
       command.out.empty() ? default_directory(command, loaded.plan) : command.out,
