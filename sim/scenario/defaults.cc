@@ -34,9 +34,8 @@ void derive_early_defaults(const Value& file, Scenario& s) {
 
 bool derive_late_defaults(const Value& file, Scenario& s, const Value* earlier_trial, Reader& r) {
   const Value* workload = file.find("workload");
-  // A dialect may have turned the retries off already.
-  if (s.workload && s.workload->retry_after && workload->find("retry_after") == nullptr)
-    s.workload->retry_after = default_workload(s).retry_after;
+  if (s.workload && workload->find("retry_after") == nullptr && reaches_product_without_retries(s))
+    s.workload->retry_after.reset();
   if (const std::string problem = apply_load(s); !problem.empty())
     return r.error(ErrorCode::conflict, workload->key_at, problem);
   if (!s.check.safety && !s.check.linearizable) s.check.linearizable = usual_linearizable(s);
@@ -65,14 +64,16 @@ OperationMix served_operations(const NodeGroup& group) {
   return mix;
 }
 
+bool reaches_product_without_retries(const Scenario& s) {
+  return std::ranges::any_of(s.reached_from(s.workload_target()), [](const NodeGroup* group) {
+    return !group->traits().has_retrying_clients;
+  });
+}
+
 Workload default_workload(const Scenario& s) {
   Workload usual = s.has_template() ? Workload::for_template() : Workload{};
   // The default target of a template is the first group with commands, which may be a later one.
   if (!s.has_template() || s.groups.size() == 1) usual.target = s.groups.front().name;
-  // The clients do not retry if their requests can reach a product whose own client does not.
-  for (const NodeGroup* group : s.reached_from(s.workload_target())) {
-    if (!group->traits().has_retrying_clients) usual.retry_after.reset();
-  }
   // No start is the default of real servers, because theirs is measured.
   if (!s.workload->script && !s.all_have(Ability::instant_start)) usual.start = Duration::max();
   return usual;

@@ -14,8 +14,11 @@ bool derive_late_defaults(const Value& file, Scenario& scenario, const Value* ea
 
 // Gives equal weights to the operations that clients ask of this group by default.
 OperationMix served_operations(const NodeGroup& group);
-// What the scenario's workload has for each key that it leaves out. REQUIRES a validated scenario
-// with a workload.
+// Both REQUIRE a validated scenario with a workload.
+// Whether requests can reach a product whose own client does not retry. Then, by default, the
+// clients do not either.
+bool reaches_product_without_retries(const Scenario& scenario);
+// What the workload has for each other key that it leaves out.
 Workload default_workload(const Scenario& scenario);
 
 }  // namespace ballast

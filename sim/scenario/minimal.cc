@@ -71,6 +71,9 @@ TypeInfo format_of(const Scenario& s) {
   usual.check.safety.emplace();
   if (s.workload) usual.workload = default_workload(s);
   TypeInfo type = with_defaults(any_scenario, usual);
+  // The written options may no longer name the product, so neither default is safe.
+  if (s.workload && reaches_product_without_retries(s))
+    find_field(find_field(type, "workload")->type, "retry_after")->is_required = true;
   for (const NodeGroup& group : s.groups)
     find_field(type, "nodes")
         ->type.fields.push_back(FieldInfo::required(group.name, format_of(group, s), ""));

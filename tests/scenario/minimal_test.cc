@@ -130,6 +130,7 @@ TEST_CASE("minimal form: a value stays if it is the plain default, but not the d
   const std::string script = R"("script": [{"at": "1s", "read": 0}])";
   const std::vector<std::vector<std::string>> cases{
       {etcd, R"(workload={"retry_after": "250ms"})"},
+      {etcd, "workload={}"},
       {etcd, R"(network.transport=datagram)"},
       {R"(workload={"arrivals": {"replay": [{"at": "0s"}, {"at": "30s"}]}})", "duration=10s"},
       {"workload={" + script + R"(, "stop": "2s", "operations": {"read": 7}})"},
