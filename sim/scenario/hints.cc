@@ -140,19 +140,14 @@ SettingsByWay settings_around(const Value& document, const FormatPlace& here) {
     return each.path == joined({here.path, each.field->name}, ".");
   });
   WayToSetting way{detour};
-  for (std::string inner = here.path; !inner.empty();) {
+  // The keys of an element speak of that element, and not of the rest of the scenario.
+  for (std::string inner = here.path; !inner.empty() && !inner.ends_with(']');) {
     const std::size_t last_step = inner.find_last_of(".[");
     const std::string outer = inner.substr(0, last_step == std::string::npos ? 0 : last_step);
     ++way.distance;
-    // The keys of an element speak of that element, and hardly of the rest of the scenario.
-    if (inner.ends_with(']')) way = {way.distance + detour, Likeness::same};
     add_settings(place_at(document, outer), way, inner, settings);
     inner = outer;
   }
-  // At the same distance, a lasting setting such as nic.bandwidth comes before the fault.
-  const auto lasts = [](const FormatPlace& each) { return !each.pattern.starts_with("faults[]"); };
-  for (auto& [each_way, places] : settings)
-    std::stable_partition(places.begin(), places.end(), lasts);
   return settings;
 }
 
@@ -177,6 +172,15 @@ SettingMatch best_setting(std::string_view key, const std::vector<FormatPlace>& 
   return by_path.likeness >= std::max(by_name.likeness, Likeness::synonym) ? by_path : by_name;
 }
 
+// A lasting setting such as nic.bandwidth comes before a fault, even if its name is only a synonym.
+SettingMatch best_at_one_distance(std::string_view key, std::vector<FormatPlace> settings) {
+  const SettingMatch any = best_setting(key, settings);
+  std::erase_if(settings,
+                [](const FormatPlace& each) { return each.pattern.starts_with("faults[]"); });
+  const SettingMatch lasting = best_setting(key, settings);
+  return lasting.likeness >= std::min(any.likeness, Likeness::synonym) ? lasting : any;
+}
+
 // Returns the nearest setting at another place, unless a key of this place is nearer.
 std::optional<FormatPlace> setting_elsewhere(const Value& document, const FormatPlace& here,
                                              std::string_view key, Likeness of_key_here) {
@@ -185,7 +189,7 @@ std::optional<FormatPlace> setting_elsewhere(const Value& document, const Format
   int limit = distance_of(of_key_here);
   for (const auto& [way, settings] : settings_around(document, here)) {
     if (way.distance > limit) break;
-    const auto [place, likeness] = best_setting(key, settings);
+    const auto [place, likeness] = best_at_one_distance(key, settings);
     if (here.pattern == "expect" && place.pattern != "check") continue;  // Its keys are metrics.
     // A weak likeness suffices for the options of a group or a fault, which are often misplaced.
     const bool is_option = here.pattern == "nodes.NAME"

@@ -96,6 +96,17 @@ def test_a_key_in_the_wrong_place_is_led_to_the_nearest_place_that_has_it(guess,
     assert error["move_to"] == nearest
 
 
+def test_a_similar_setting_is_nearer_than_a_new_fault():
+    [[error]] = errors_of([{"nodes": {"web": WEB}, "workload": {}, "rate": "100/s"}])
+    assert error["move_to"] == "workload.arrivals"
+
+
+@pytest.mark.parametrize("key", ["timeout", "count"])
+def test_a_key_of_a_fault_is_not_led_out_of_it(key):
+    [[error]] = errors_of([with_setting(f"faults.0.{key}", 1)])
+    assert error.get("move_to", "faults[0]").startswith("faults[0]")
+
+
 def test_the_nearest_place_may_lie_in_a_part_that_the_file_leaves_out():
     nodes = {"web": {"algorithm": "endpoint"}}
     [poisson], [clients] = errors_of([{"nodes": nodes, "workload": {"poisson": "5/s"}},
