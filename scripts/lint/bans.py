@@ -75,7 +75,7 @@ BANS = [
         rf"(sim/(?!{COMMANDS})|algorithms/)"),
     Ban("file", include("fstream|filesystem"), "commands, scenarios and results own the files",
         "#include <fstream>",
-        rf"(sim/(?!{COMMANDS}|output/|replay/|scenario/|\w+/results/)|algorithms/)"),
+        rf"(sim/(?!{COMMANDS}|output/|replay/|scenario/|stored/|\w+/results/)|algorithms/)"),
     Ban("later compiler",
         include("format|print|expected|source_location|stacktrace|generator|flat_map|mdspan")
         + r"|\bstd::(ranges::)?views::",

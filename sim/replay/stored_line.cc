@@ -31,7 +31,7 @@ std::string_view StoredLine::text(std::string_view key) const {
   return has(key) ? std::string_view(value_.find(key)->text) : "";
 }
 
-Time StoredLine::time() const {
+Time StoredLine::instant() const {
   const Time at{required<std::int64_t>("time")};
   if (at < Time{}) refuse("time");
   return at;

@@ -34,7 +34,7 @@ class StoredLine {
   }
   // Returns an empty text if the line has no such member.
   std::string_view text(std::string_view key) const;
-  Time time() const;
+  Time instant() const;
 
   // Both take the numbers of servers and of clients that the run has.
   NodeId node(std::string_view key, std::uint32_t servers, std::uint32_t clients) const;

@@ -63,7 +63,7 @@ StoredRun::StoredRun(std::string folder) : folder_(std::move(folder)) {
   outcome_.fingerprint = *fingerprint;
   outcome_.prefixes = *prefixes;
   outcome_.verdict = summary.required<Verdict>("verdict");
-  outcome_.ended = summary.time();
+  outcome_.ended = summary.instant();
   outcome_.counters.events = summary.required<std::uint64_t>("events");
   for (const Value& each : summary.value().find("violations")->children)
     outcome_.violations.push_back(violation_of(each));
@@ -96,7 +96,7 @@ StoredHistory StoredRun::history() const {
     if (!line.has("f")) line.refuse("f");
     const bool is_invocation = line.text("type") == "invoke";
     history.operations.push_back(
-        {std::string(written), line.time(),
+        {std::string(written), line.instant(),
          line.node("client", outline_.server_count(), outline_.client_count()),
          line.required<std::uint64_t>("process"),
          is_invocation ? std::nullopt : std::optional(line.required<Completion>("type"))});

@@ -107,7 +107,7 @@ StoredRecord record_of(const StoredLine& line) {
   }
   Occurrence& seen = record.seen;
   seen.what = line.required<OccurrenceKind>("what");
-  seen.at = line.time();
+  seen.at = line.instant();
   seen.event = line.required<EventId>("event");
   seen.cause = line.required<EventId>("cause");
   seen.incarnation = line.required<Incarnation>("incarnation");
@@ -159,7 +159,7 @@ StoredTrace::StoredTrace(std::string file, std::string text)
   }
 }
 
-void StoredTrace::for_each(const std::function<void(const StoredRecord&)>& visit) const {
+void StoredTrace::read_records(void* visitor, void (*visit)(void*, const StoredRecord&)) const {
   using enum OccurrenceKind;
   std::vector<Value> states(node_count() + std::size_t{1});
   Time now;
@@ -186,7 +186,7 @@ void StoredTrace::for_each(const std::function<void(const StoredRecord&)>& visit
       if (!choose_condition(record.name, condition)) line.refuse("name");
       seen.condition = &condition;
     }
-    visit(record);
+    visit(visitor, record);
   }
 }
 

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <string_view>
 
@@ -37,11 +36,19 @@ class StoredTrace {
   std::uint64_t left_out() const { return left_out_; }
   std::uint64_t records() const { return records_; }
 
-  void for_each(const std::function<void(const StoredRecord&)>& visit) const;
+  // Calls the visitor with each record.
+  template <class Visitor>
+  void for_each(Visitor visitor) const {
+    read_records(&visitor, [](void* erased, const StoredRecord& record) {
+      (*static_cast<Visitor*>(erased))(record);
+    });
+  }
 
   friend bool operator==(const StoredTrace& a, const StoredTrace& b) { return a.text_ == b.text_; }
 
  private:
+  void read_records(void* visitor, void (*visit)(void*, const StoredRecord&)) const;
+
   std::string file_;
   std::string text_;
   TraceLevel level_ = TraceLevel::none;

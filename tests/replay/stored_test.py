@@ -58,7 +58,8 @@ def test_a_full_trace_tells_what_a_repeat_tells(seed):
     options = "--trace", "full", "--limit", "100000"
     live, stored = data("show", "run", *options), data("show", "run-old", *options)
     require_note(stored, "stored_run")
-    assert without_words_of_messages(stored["records"]) == without_words_of_messages(live["records"])
+    assert (without_words_of_messages(stored["records"])
+            == without_words_of_messages(live["records"]))
     assert exported("run-old", "edn") == exported("run", "edn")
     assert exported("run-old", "openmetrics").splitlines() == [
         line for line in exported("run", "openmetrics").splitlines()

@@ -164,6 +164,7 @@ class Spans(Case):
         self.ballast("export", "--to", "otlp", "run")
         resolved = self.folder / "run/scenario.resolved.json"
         resolved.write_text(resolved.read_text().replace('"2ms"', '"3ms"'))
+        (self.folder / "run/trace.jsonl").unlink()
         self.ballast("export", "--to", "otlp", "run", code=4)
 
 
