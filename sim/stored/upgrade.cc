@@ -271,6 +271,9 @@ StoredText read_stored_text(const std::string& file) {
   }
   std::string text = stored::required_text(file);
   const std::string name = std::filesystem::path(file).filename();
+  // An editor may have added blank lines at the end, or have dropped the last newline.
+  if (const std::size_t last = text.find_last_not_of(" \r\n"); last != std::string::npos)
+    text.replace(last + 1, std::string::npos, "\n");
   if (name == "trace.jsonl") return stored::upgraded_trace(std::move(text), file);
   if (name == "runs.csv" || name == "grid.csv")
     return stored::upgraded_table(std::move(text), file);

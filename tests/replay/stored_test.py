@@ -157,6 +157,15 @@ def test_the_stored_logs_count_although_the_fingerprint_is_the_same(allow_progra
         assert "paid" in data("diff", "paid", other, code=1)["a"][0]["what"]
 
 
+@pytest.mark.parametrize("end", ["", "\n\n \n"])
+def test_the_end_of_a_file_may_be_that_of_an_editor(end):
+    record("run", 1)
+    before = data("show", "run-old"), exported("run-old", "edn")
+    for file in pathlib.Path("run-old").glob("*.jsonl"):
+        file.write_text(file.read_text().rstrip() + end)
+    assert (data("show", "run-old"), exported("run-old", "edn")) == before
+
+
 @pytest.mark.parametrize("old, new", [
     ('"node":"n2"', '"node":"n77"'), ('"what":"sent"', '"what":"sung"'), ('"peer":"n1",', ""),
     ('"time":0,"event":2', '"time":-5,"event":2'), ('"changed":{"/', '"changed":{"/no/'),
