@@ -7,6 +7,7 @@
 #include "sim/replay/commands/commands.h"
 #include "sim/replay/given_run.h"
 #include "sim/replay/stored_divergence.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
@@ -49,6 +50,7 @@ struct DiffSide {
     }
   }
   bool has_stored_trace() const { return given.stored() && given.stored()->trace(); }
+  bool may_have_logs() const { return !repeats || !programs_digest(given.outline()).empty(); }
 
   std::string path;
   GivenRun given;
@@ -70,15 +72,18 @@ OccurrenceMask comparable_kinds(const DiffSide& a, const DiffSide& b) {
   const bool has_same_events = a.outcome.fingerprint == b.outcome.fingerprint;
   const bool has_one_writer = a.has_stored_trace() && b.has_stored_trace() &&
                               a.given.stored()->tool() == b.given.stored()->tool();
-  return has_same_events && !has_one_writer ? mask_of(OccurrenceKind::logged) : all_occurrences;
+  if (!has_same_events || has_one_writer) return all_occurrences;
+  return a.may_have_logs() || b.may_have_logs() ? mask_of(OccurrenceKind::logged) : 0;
 }
 
 std::optional<Divergence> divergence_of_traces(const DiffSide& a, const DiffSide& b) {
+  const OccurrenceMask kinds = comparable_kinds(a, b);
+  if (kinds == 0) return std::nullopt;
   const std::optional<StoredTrace> of_a = comparable_trace(a, b);
   const std::optional<StoredTrace> of_b = comparable_trace(b, a);
   if (!of_a || !of_b) return std::nullopt;
   return stored_divergence({*of_a, Names(a.given.outline())}, {*of_b, Names(b.given.outline())},
-                           comparable_kinds(a, b), context_lines);
+                           kinds, context_lines);
 }
 
 // `where` is followed by the event.
