@@ -29,7 +29,9 @@ Value fault_for_gray_failure(const Value& failure, const std::vector<NodeId>& no
     put(options, "after_work", json(to_json(kind == "zombie")));
     put(options, "probes", json(to_json(kind == "unavailable")));
   }
-  Value fault = json(formatted(R"({"at": {}})", to_json(read_at(failure, "from", Duration{}))));
+  // In a failure, a fault without the number of an event counts as one that has not fired.
+  Value fault = json(
+      formatted(R"({"at": {}, "after_event": 0})", to_json(read_at(failure, "from", Duration{}))));
   put(fault, kind == "slow" ? "slow_node" : "fail_requests", options);
   const Duration lasts = read_at(failure, "for", Duration::max());
   if (lasts != Duration::max()) put(fault, "for", json(to_json(lasts)));
