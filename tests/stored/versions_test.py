@@ -95,6 +95,13 @@ def test_a_replay_says_if_a_successor_gives_another_run(run):
     require_note(data("show", run / "scenario.resolved.json"), "setting_replaced")
 
 
+@pytest.mark.parametrize("run", stored("judged_anew/*"))
+def test_a_corrected_verdict_leaves_the_run_as_it_was(run):
+    replay = data("replay", run)
+    assert replay["reproduced"] and replay["verdict"] == "inconclusive"
+    assert not data("diff", run, run / "scenario.resolved.json", code=1)["same"]
+
+
 def test_a_sweep_and_a_shrinking_name_the_replaced_settings_of_a_failure(folder):
     run = VERSIONS / "0.2.0/models/run_violated"
     note = require_note(data("shrink", run, "--for", "1s", "--out", "out"), "setting_replaced")
