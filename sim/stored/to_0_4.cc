@@ -53,6 +53,21 @@ void rename_checks(Value& scenario, StoredFile&) {
   }
 }
 
+// A resolved scenario names all checks of its version. Without a later one, that list would count
+// as the user's own selection.
+void name_later_checks(Value& scenario, StoredFile&) {
+  constexpr std::string_view added = "transfer_succeeds";
+  std::vector<std::string> named;
+  for (const std::string_view path : {"check.*", "check.*.except", "check.*.except.*"}) {
+    for (const Value* name : all_at(scenario, path)) named.push_back(name->text);
+  }
+  const auto is_as_before = [&](const CheckInfo& check) {
+    return (std::ranges::count(named, check.name) > 0) != (check.name == added);
+  };
+  if (find_check(added) != nullptr && std::ranges::all_of(checks(), is_as_before))
+    scenario.find("check")->children.push_back(json(to_json(added)));
+}
+
 void rename_property_of_repro(Value& repro, StoredFile&) {
   for (Value* property : all_at(repro, "property")) rename_property(property->text);
 }
@@ -304,6 +319,7 @@ void list_values_of_curve(Value& summary, StoredFile&) {
 
 std::vector<Migration> migrations_to_0_4() {
   return {{Part::scenario, rename_checks},
+          {Part::scenario, name_later_checks},
           {Part::scenario, rename_patience},
           {Part::scenario, drop_unused_options},
           {Part::scenario, limit_batches},

@@ -80,6 +80,16 @@ def test_a_run_since_0_3_repeats_bit_for_bit(run):
     assert data("replay", run)["reproduced"]
 
 
+@pytest.mark.parametrize("run", stored("models/run_service"))
+def test_the_default_checks_of_each_version_are_those_of_today(run, folder):
+    def checks_of(scenario):
+        ballast("run", scenario, "--trace", "none", "--out", "out")
+        resolved = json.loads((folder / "out/scenario.resolved.json").read_text())
+        return sorted(map(str, resolved["check"]))
+
+    assert checks_of(run / "scenario.resolved.json") == checks_of(run.with_name("web.json"))
+
+
 @pytest.mark.parametrize("run", stored("exact/*"))
 def test_an_exact_successor_gives_the_same_run(run):
     assert data("replay", run)["reproduced"]
