@@ -36,12 +36,14 @@ std::optional<RunOutcome> GivenRun::repeat(Recorder* recorder) const {
   return outcome;
 }
 
-bool GivenRun::prefers_trace_to(const RunOutcome& repeated) const {
-  if (!named().repro || has_given_program_) return false;
+std::string GivenRun::change_in(const RunOutcome& repeated) const {
+  if (!named().repro || has_given_program_) return {};
   const Comparison compared = compare(*named().repro, repeated);
-  const bool is_as_recorded =
-      compared.same_violation && compared.same_program && compared.changed_files.empty();
-  return !is_as_recorded && stored() && stored()->trace();
+  if (!compared.changed_files.empty())
+    return visible(utf8(first_few(compared.changed_files))) + " has changed";
+  if (!compared.same_program) return "its program has changed";
+  if (compared.same_violation) return {};
+  return formatted("its verdict was {}, and is now {}", named().repro->verdict, repeated.verdict);
 }
 
 InputError GivenRun::why_not_repeated() const {
@@ -59,7 +61,7 @@ const std::optional<StoredRun>& GivenRun::stored() const {
 }
 
 const StoredRun& GivenRun::stored_with_trace() const {
-  if (!stored() || !stored()->trace()) throw why_not_repeated();
+  if (!has_trace()) throw why_not_repeated();
   return *stored();
 }
 
@@ -67,11 +69,12 @@ std::vector<Note> GivenRun::replacements() const {
   return named_ ? named_->replacements : std::vector<Note>();
 }
 
-Note GivenRun::note_on_stored() const {
+Note GivenRun::note_on_stored(const std::string& change) const {
   const std::string tool = stored() ? stored()->tool() : visible(named().repro->tool);
   std::string text = formatted("{} does not repeat as {} has recorded it", visible(path_), tool);
   if (!unreadable_.reports.empty()) text += formatted(" ({})", unreadable_.reports.front().message);
-  if (!stored() || !stored()->trace())
+  if (!change.empty()) text += formatted(" ({})", change);
+  if (!has_trace())
     return {"stored_run", text + ", and has no stored trace; only its fingerprints are known"};
   const StoredTrace& trace = *stored()->trace();
   text += formatted(", so this comes from its stored trace, which has the level {}", trace.level());

@@ -25,20 +25,22 @@ class GivenRun {
 
   // Runs the scenario. Returns nothing unless that gives the run that was recorded.
   std::optional<RunOutcome> repeat(Recorder* recorder = nullptr) const;
-  // Whether the stored trace says what this repeat does not. A fingerprint covers neither the
+  // Says how a repeat differs from the record, or returns "". A fingerprint covers neither the
   // verdict nor the logs, which another version or a changed program may give otherwise.
-  bool prefers_trace_to(const RunOutcome& repeated) const;
+  std::string change_in(const RunOutcome& repeated) const;
   // Returns the error for a command that cannot do without repeat().
   InputError why_not_repeated() const;
 
   // Returns nothing unless the run has a folder.
   const std::optional<StoredRun>& stored() const;
+  bool has_trace() const { return stored() && stored()->trace(); }
   // Returns the folder of a run that repeat() has failed on, and refuses one without a trace.
   const StoredRun& stored_with_trace() const;
   // Returns the notes on those settings of a stored scenario that have no exact successor.
   std::vector<Note> replacements() const;
-  // Says that the run does not repeat, and what a command works from instead.
-  Note note_on_stored() const;
+  // Says that the run does not repeat, and what a command works from instead. `change` is the
+  // result of change_in(), if there was a repeat.
+  Note note_on_stored(const std::string& change) const;
 
  private:
   std::string path_;

@@ -178,3 +178,19 @@ def test_a_damaged_trace_is_refused(old, new):
     trace.write_text(head + "\n" + records.replace(old, new, 1))
     error = refusal("show", "run-old", code=65)
     assert error["code"] == "syntax" and "trace.jsonl" in error["message"]
+
+
+def test_diff_needs_no_trace_of_two_runs_that_repeat():
+    record("a", 1)
+    record("b", 3)
+    whole = data("diff", "a", "b", code=1)
+    pathlib.Path("a/trace.jsonl").write_text("")
+    assert data("diff", "a", "b", code=1) == whole
+
+
+def test_another_verdict_is_told_also_without_a_trace():
+    record("run", 1, "--trace", "none")
+    summary = pathlib.Path("run/summary.json")
+    summary.write_text(json.dumps(json.loads(summary.read_text()) | {"verdict": "violated"}))
+    assert "violated" in require_note(data("show", "run"), "stored_run")["message"]
+    require_note(data("diff", "run", "s.json", code=1), "stored_run")

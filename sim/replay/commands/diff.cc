@@ -38,23 +38,24 @@ struct DiffSide {
 
   void repeat() {
     const std::optional<RunOutcome> repeated = given.repeat();
-    repeats = repeated && !given.prefers_trace_to(*repeated);
-    if (given.stored()) {
-      outcome = given.stored()->outcome();
-    } else if (repeated) {
+    if (repeated) change = given.change_in(*repeated);
+    repeats = repeated && change.empty();
+    if (repeats) {
       outcome = *repeated;
+    } else if (given.stored()) {
+      outcome = given.stored()->outcome();
     } else {
       outcome.fingerprint = given.named().repro->fingerprint;
       outcome.prefixes = given.named().repro->prefixes;
       outcome.verdict = given.named().repro->verdict;
     }
   }
-  bool has_stored_trace() const { return given.stored() && given.stored()->trace(); }
   bool may_have_logs() const { return !repeats || !programs_digest(given.outline()).empty(); }
 
   std::string path;
   GivenRun given;
   bool repeats = false;
+  std::string change;  // See GivenRun::change_in().
   RunOutcome outcome;  // This is what was stored, if anything was.
 };
 
@@ -62,15 +63,15 @@ constexpr std::size_t context_lines = 3;
 
 // Returns the trace that a run has stored, or else the one that it would store.
 std::optional<StoredTrace> comparable_trace(const DiffSide& side, const DiffSide& other) {
-  if (side.has_stored_trace()) return side.given.stored()->trace();
-  if (!side.repeats || !other.has_stored_trace()) return std::nullopt;
+  if (side.given.has_trace()) return side.given.stored()->trace();
+  if (!side.repeats || !other.given.has_trace()) return std::nullopt;
   return beginning_of_trace(side.given.outline(), other.given.stored()->trace()->level());
 }
 
 // Two versions may word the same events differently, but logs are the programs' own words.
 OccurrenceMask comparable_kinds(const DiffSide& a, const DiffSide& b) {
   const bool has_same_events = a.outcome.fingerprint == b.outcome.fingerprint;
-  const bool has_one_writer = a.has_stored_trace() && b.has_stored_trace() &&
+  const bool has_one_writer = a.given.has_trace() && b.given.has_trace() &&
                               a.given.stored()->tool() == b.given.stored()->tool();
   if (!has_same_events || has_one_writer) return all_occurrences;
   return a.may_have_logs() || b.may_have_logs() ? mask_of(OccurrenceKind::logged) : 0;
@@ -177,7 +178,7 @@ ExitCode execute_diff(const Arguments& arguments) {
   b.repeat();
   DiffAnswer answer = compare_sides(a, b);
   for (const DiffSide* side : {&a, &b}) {
-    if (!side->repeats) answer.result.notes.push_back(side->given.note_on_stored());
+    if (!side->repeats) answer.result.notes.push_back(side->given.note_on_stored(side->change));
   }
   if (!page.path.empty()) {
     page.text = diff_page(a, b, answer);

@@ -36,7 +36,8 @@ RunOutcome Rerun::record(Recorder& recorder) {
 
 const StoredRun* Rerun::record_or_stored(Recorder& recorder) {
   std::optional<RunOutcome> outcome = given_.repeat(&recorder);
-  if (!outcome || given_.prefers_trace_to(*outcome)) stored_ = &given_.stored_with_trace();
+  if (outcome) change_ = given_.change_in(*outcome);
+  if (!outcome || (!change_.empty() && given_.has_trace())) stored_ = &given_.stored_with_trace();
   outcome_ = stored_ != nullptr ? stored_->outcome() : std::move(*outcome);
   return stored_;
 }
@@ -46,7 +47,9 @@ std::string Rerun::headline() const {
 }
 
 std::vector<Note> Rerun::notes() const {
-  return stored_ != nullptr ? std::vector{given_.note_on_stored()} : given_.replacements();
+  if (stored_ != nullptr || !change_.empty()) return {given_.note_on_stored(change_)};
+  // A repeat of a recorded run shows that its replaced settings make no difference.
+  return given_.named().repro ? std::vector<Note>() : given_.replacements();
 }
 
 Excerpt Rerun::excerpt(const Arguments& arguments, ExcerptOptions options) {

@@ -40,8 +40,7 @@ class Rerun {
   std::uint64_t id() const { return outcome_.fingerprint + static_cast<std::uint64_t>(from_.ns); }
   // Returns the run's verdict in words. REQUIRES record().
   std::string headline() const;
-  // Says that the stored run has taken the place of a repeat, or else what the upgrade has
-  // replaced.
+  // Says that the run does not repeat as it was recorded, or else what the upgrade has replaced.
   std::vector<Note> notes() const;
 
  private:
@@ -50,6 +49,7 @@ class Rerun {
   std::string words_;
   GivenRun given_;
   const StoredRun* stored_ = nullptr;
+  std::string change_;  // See GivenRun::change_in().
   RunOutcome outcome_;
 };
 
