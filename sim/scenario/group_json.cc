@@ -178,7 +178,7 @@ struct NodeGroup::VariantsCodec {
   }
   static FieldInfo describe() {
     std::vector<TypeInfo> changes = config_infos();
-    changes.push_back(TypeInfo::map_of({}));  // of a program
+    changes.push_back(TypeInfo::map_of({}));  // A program takes any options.
     return {.type = TypeInfo::list_of(TypeInfo::object(
                 "variant", "Nodes of the group whose options differ.",
                 {FieldInfo::required("nodes", type_info<Selector>(), "The nodes, by number."),

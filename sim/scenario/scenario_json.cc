@@ -226,7 +226,7 @@ void write_json(JsonWriter& w, const ExpectSpec& expect) {
 
 TypeInfo make_type_info(Type<ExpectSpec>, const Limits&) {
   TypeInfo info = object_info(ExpectSpec{}, ExpectSpec::fields);
-  info.parts = {TypeInfo{}};  // the bounds
+  info.parts = {TypeInfo{}};  // Any further key is a bound.
   return info;
 }
 

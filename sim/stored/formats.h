@@ -6,12 +6,13 @@
 
 namespace ballast {
 
-// Each number is the member "format" of a kind of file.
+// Each number is the member "format" of a kind of file. A run and a sweep have it in summary.json,
+// and a trace in its first line. The entries of a corpus count as repros, and part.json as a sweep.
 struct StoredFormats {
-  std::uint64_t run = 0;    // summary.json of a run
-  std::uint64_t repro = 0;  // repro.json, and the entries of a corpus
-  std::uint64_t trace = 0;  // the first line of trace.jsonl
-  std::uint64_t sweep = 0;  // summary.json of a sweep, and part.json
+  std::uint64_t run = 0;
+  std::uint64_t repro = 0;
+  std::uint64_t trace = 0;
+  std::uint64_t sweep = 0;
 
   friend bool operator==(const StoredFormats&, const StoredFormats&) = default;
 };

@@ -68,7 +68,7 @@ void OpenMetrics::read(const StoredRun& run) {
   observed_ = traced_occurrences(trace.level());
   const StoredHistory history = run.history();
   auto operation = history.operations.begin();
-  std::map<std::uint64_t, Time> invoked_at;  // by process
+  std::map<std::uint64_t, Time> invoked_at_by_process;
   const std::vector<Time> times = run.sample_times();
   auto next_time = times.begin();
   // A point comes before the events of its own time. Only the last one comes after them all.
@@ -79,9 +79,9 @@ void OpenMetrics::read(const StoredRun& run) {
     for (; next_time != times.end() && covered_until() <= event; ++next_time) {
       for (; operation != history.operations.end() && operation->at < covered_until();
            ++operation) {
-        if (!operation->outcome) invoked_at[operation->process] = operation->at;
+        if (!operation->outcome) invoked_at_by_process[operation->process] = operation->at;
         count_request(operation->client, operation->outcome,
-                      operation->at - invoked_at[operation->process]);
+                      operation->at - invoked_at_by_process[operation->process]);
       }
       observes_requests_ = !history.is_cut_short || operation != history.operations.end();
       take_points(*next_time);
@@ -116,10 +116,10 @@ void OpenMetrics::count(const Occurrence& seen) {
   if (seen.fact != nullptr && seen.fact->is<Elected>()) ++node.elections;
   if (seen.what == OccurrenceKind::booted || seen.what == OccurrenceKind::crashed) {
     node.is_up = seen.what == OccurrenceKind::booted;
-    node.pauses = 0;
+    node.open_pauses = 0;
   }
-  if (seen.what == OccurrenceKind::paused) ++node.pauses;
-  if (seen.what == OccurrenceKind::resumed && node.pauses > 0) --node.pauses;
+  if (seen.what == OccurrenceKind::paused) ++node.open_pauses;
+  if (seen.what == OccurrenceKind::resumed && node.open_pauses > 0) --node.open_pauses;
 }
 
 void OpenMetrics::count_request(NodeId client, std::optional<Completion> outcome,
@@ -158,7 +158,8 @@ void OpenMetrics::sample_node(NodeId id) {
     if (observes(what)) total(name, node.seen[static_cast<std::size_t>(what)]);
   };
   const auto ended = [&](Completion how) { return node.ended[static_cast<std::size_t>(how)]; };
-  if (observes(OccurrenceKind::crashed)) put("up", "", node.is_up && node.pauses == 0 ? "1" : "0");
+  if (observes(OccurrenceKind::crashed))
+    put("up", "", node.is_up && node.open_pauses == 0 ? "1" : "0");
   if (world_ != nullptr)
     put("clock_offset_seconds", "", fixed_point((world_->local_time(id) - world_->now()).ns, 9));
   total_of("boots", OccurrenceKind::booted);

@@ -44,7 +44,7 @@ class OpenMetrics final : public Recorder {
     std::array<std::uint64_t, enumerators(OccurrenceKind{}).size()> seen{};
     std::uint64_t elections = 0;
     bool is_up = false;
-    std::uint64_t pauses = 0;  // so many are under way
+    std::uint64_t open_pauses = 0;
     std::uint64_t invoked = 0;
     std::array<std::uint64_t, enumerators(Completion{}).size()> ended{};
     std::array<std::uint64_t, bounds.size()> buckets{};  // cumulative

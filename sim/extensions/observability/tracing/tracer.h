@@ -118,7 +118,7 @@ class Tracer final : public Recorder {
 
   Time from_;
   Time until_;
-  const OccurrenceDetails* details_ = nullptr;  // during follow()
+  const OccurrenceDetails* details_ = nullptr;  // It is valid only within follow().
   NodeNames names_;
   std::uint32_t fan_out_ = 1;
   std::size_t invocations_ = 0;
