@@ -108,7 +108,7 @@ bool Raft::owes_reply(const Entry& entry) {
 // machine and returns the result of that execution to the client."
 void Raft::apply(LogIndex index, Step<Raft>& step) {
   const Entry& entry = log_[index];
-  observe_with_answers(Decided{Slot{index.value}, raft::value_of(entry)}, step);
+  observe_with_messages(Decided{Slot{index.value}, raft::value_of(entry)}, step);
   if (!entry.request) return;
   if (raft::is_configuration(entry)) {
     apply_configuration(index, step);
@@ -124,7 +124,7 @@ void Raft::apply(LogIndex index, Step<Raft>& step) {
   // Dissertation 10.2.1: "The leader may even commit an entry before it has been written to its own
   // disk, if a majority of followers have written it to their disks; this is still safe." The reply
   // need not wait for that disk either.
-  if (is_ahead_of_disk()) {
+  if (config_.parallel_writes && is_ahead_of_disk()) {
     step.reply_ahead(entry.request->id, *response);
   } else {
     step.reply(entry.request->id, *response);

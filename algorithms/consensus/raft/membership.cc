@@ -41,9 +41,9 @@ void Raft::forget_changes_after(LogIndex last_kept) {
 void Raft::observe_configuration(Step<Raft>& step) const {
   const Configuration& c = configuration();
   const Change* change = change_in_force();
-  observe_with_answers(Reconfigured{change != nullptr ? change->index : LogIndex{}, c.voters,
-                                    c.outgoing, c.learners},
-                       step);
+  observe_with_messages(Reconfigured{change != nullptr ? change->index : LogIndex{}, c.voters,
+                                     c.outgoing, c.learners},
+                        step);
 }
 
 // --- Quorums -----------------------------------------------------------------------------------

@@ -425,15 +425,15 @@ class Raft : public WithMutants<Raft> {
 
   // Dissertation 10.2.1: messages that do not wait for the leader's disk.
   void receive(NodeId from, const raft::Written& written, Step<Raft>& step);
-  // Whether this node may commit entries that its own disk lacks. Its answers then do not wait for
-  // that disk, and so neither may the facts that they rest on. A crash would otherwise hide commits
-  // from the checks that clients and followers have seen.
+  // Whether this node is a leader whose messages may overtake its disk. The facts that they rest on
+  // must then do so too. A crash would otherwise hide commits from the checks that clients and
+  // followers have seen.
   bool is_ahead_of_disk() const {
-    if (!config_.parallel_writes) return false;
+    if (!config_.overtakes_disk()) return false;
     const auto* leader = std::get_if<raft::Leader>(&role_);
     return leader != nullptr && leader->term_written;
   }
-  void observe_with_answers(const auto& fact, Step<Raft>& step) const {
+  void observe_with_messages(const auto& fact, Step<Raft>& step) const {
     is_ahead_of_disk() ? step.observe_ahead(fact) : step.observe(fact);
   }
 

@@ -422,7 +422,7 @@ bool Raft::may_commit(LogIndex index) const { return log_.term_at(index) == term
 
 void Raft::commit(LogIndex index, Step<Raft>& step) {
   commit_index_ = index;
-  observe_with_answers(Committed{index, term_}, step);
+  observe_with_messages(Committed{index, term_}, step);
   apply_committed(step);
   if (config_.reads != raft::Reads::log) serve_reads(step);
   if (config_.snapshot_after > 0) compact(step);
