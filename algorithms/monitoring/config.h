@@ -154,6 +154,8 @@ struct MonitorConfig : AlgorithmConfig {
 
   // The rules of the maps, of `rules` and of the files, in this order. None is left out.
   std::vector<PlannedRule> all_rules() const;
+  // Returns why a query cannot be evaluated, or an empty string.
+  std::string obstacle(const Query& query) const;
 
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;

@@ -38,7 +38,7 @@ class RuleNotes {
     const std::string subject = rule.origin == Origin::rules ? ""
                                 : is_of_file ? "has the rule " + name_of_rule(rule) + ", which "
                                              : "has " + name_of_rule(rule) + ", which ";
-    if (const std::string why = sources_.obstacle(rule.expr); !why.empty())
+    if (const std::string why = config_.obstacle(rule.expr); !why.empty())
       return notes_.add("rule_unsupported", setting, subject + "is left out: " + why);
     if (is_of_file && rule.is_left_out) return;
     for (const std::span<const Matcher> selector : selectors_of(rule.expr.root)) {
@@ -64,7 +64,7 @@ class RuleNotes {
     for (const PlannedRule& rule : sources_.rules) {
       if (rule.origin != Origin::rule_files || rule.index != index) continue;
       ++count;
-      if (!rule.is_left_out || !sources_.obstacle(rule.expr).empty()) continue;
+      if (!rule.is_left_out || !config_.obstacle(rule.expr).empty()) continue;
       idle.push_back(name_of_rule(rule));
       for (const std::span<const Matcher> selector : selectors_of(rule.expr.root)) {
         if (advice.empty()) advice = job_hint(selector);

@@ -34,7 +34,7 @@ Sources::Sources(const MonitorConfig& config, const Peers& peers)
   for (PlannedRule& rule : rules) rule.is_left_out = true;
   for (bool found = true; std::exchange(found, false);) {
     for (PlannedRule& rule : rules) {
-      if (!rule.is_left_out || !obstacle(rule.expr).empty()) continue;
+      if (!rule.is_left_out || !config_.obstacle(rule.expr).empty()) continue;
       rule.is_left_out = rule.origin != Origin::rules && !can_yield(rule.expr.root);
       found = found || (!rule.is_left_out && !rule.record.empty());
     }
@@ -77,8 +77,8 @@ bool Sources::can_yield(const Expression& e) const {
   return selectors.empty() || (std::ranges::any_of(selectors, selects) && may_have_result(e));
 }
 
-std::string Sources::obstacle(const Query& query) const {
-  if (query.root.subquery_steps(config_.interval) > max_subquery_steps)
+std::string MonitorConfig::obstacle(const Query& query) const {
+  if (query.root.subquery_steps(interval) > max_subquery_steps)
     return "its subqueries have more than 100,000 steps";
   return query.unsupported;
 }

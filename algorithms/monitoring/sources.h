@@ -14,8 +14,6 @@ class Sources {
   bool can_select(std::span<const Matcher> matchers) const;
   // Whether a query can have a result that rests on a series. A query without selectors can.
   bool can_yield(const Expression& e) const;
-  // Returns why a query cannot be evaluated, or an empty string.
-  std::string obstacle(const Query& query) const;
   // The names of all metrics, without the gauges of the targets' state.
   Names metric_names() const;
   // The names of those gauges.

@@ -18,7 +18,7 @@ namespace {
 // wrong only if the confirming node had stated the removal before the addition was issued.
 //
 // Transfers of the leadership have a check of their own.
-class CommandTakesEffect final : public Duty {
+class CommandTakesEffect final : public Duty, public CommandJudge {
  public:
   explicit CommandTakesEffect(const Group& group) : all_(Memberships::set_of(group.nodes)) {}
 
@@ -38,15 +38,19 @@ class CommandTakesEffect final : public Duty {
 
   bool begin(const Healing&) override { return has_voters_ && any_accepted_; }
   std::optional<Debt> debt(const Healing&) override {
-    std::erase_if(open_, [&](const Confirmation& each) {
-      return committed_->is_certain() ? is_committed(each) : is_stated(each);
-    });
+    std::erase_if(open_, [&](const Confirmation& each) { return has_taken_effect(each); });
     if (open_.empty()) return std::nullopt;
     const Confirmation& first = open_.front();
     return Debt{first.node,
                 Sentence("{} accepted the command {} of {}, but no membership has followed it",
                          first.node, first.command.command, first.command.issued),
                 open_.size()};
+  }
+
+  bool lacks_effect(const CommandAnswered& command) const override {
+    return has_voters_ && std::ranges::any_of(open_, [&](const Confirmation& each) {
+             return digest(each.command) == digest(command) && !has_taken_effect(each);
+           });
   }
 
  private:
@@ -56,6 +60,10 @@ class CommandTakesEffect final : public Duty {
     NodeId node;  // It has answered.
     Memberships::Stated known_at_answer;
   };
+
+  bool has_taken_effect(const Confirmation& confirmed) const {
+    return committed_->is_certain() ? is_committed(confirmed) : is_stated(confirmed);
+  }
 
   bool is_committed(const Confirmation& confirmed) const {
     const CommandAnswered& command = confirmed.command;

@@ -117,4 +117,14 @@ class CommittedMemberships final : public FactListener {
   std::vector<Entry> entries_;
 };
 
+// Lets the outcome of an operator's command come from the check command_takes_effect.
+class CommandJudge {
+ public:
+  // Whether a node has confirmed this command, and no membership has followed it so far.
+  virtual bool lacks_effect(const CommandAnswered& command) const = 0;
+
+ protected:
+  ~CommandJudge() = default;
+};
+
 }  // namespace ballast

@@ -58,7 +58,9 @@ bool same_jobs(const std::vector<std::uint64_t>& a, const std::vector<std::uint6
 ComparedRun compared_run(const Scenario& scenario) {
   JobDigests jobs;
   const RunOutcome outcome = run(scenario, demands_of(scenario), {.recorder = &jobs});
-  RunVerdict end{outcome.verdict, outcome.expectation.as_expected, ""};
+  std::vector<Claim> claims = outcome.claims;
+  std::erase_if(claims, [](const Claim& each) { return exit_code_of(each) == ExitCode::too_slow; });
+  RunVerdict end{outcome.verdict, exit_code_of_all(claims), ""};
   if (!outcome.reasons.empty()) end.why = outcome.reasons.front().message;
   if (outcome.verdict == Verdict::inconclusive) end.reason_code = outcome.reasons.front().code;
   const std::optional<ExpectSpec>& expect = scenario.expect;

@@ -19,7 +19,8 @@ namespace ballast {
 
 struct RunVerdict {
   Verdict verdict = Verdict::inconclusive;
-  bool as_expected = true;
+  // This is the exit code of the run without its missed bounds, which count apart.
+  ExitCode exit_code = ExitCode::inconclusive;
   std::string why;               // This names the violation, or says why the run is inconclusive.
   std::string reason_code = {};  // This is empty unless the run is inconclusive.
   bool misses_bound = false;     // The run has missed a bound of `expect`.

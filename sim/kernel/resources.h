@@ -90,8 +90,8 @@ struct NicSpec {
 
 // The context of the conditions of DiskSpec; see sim/protocol/notes.h.
 struct DiskFacts {
-  std::string why_unwritten;  // empty if some node writes to the disk
-  bool is_delayed = false;    // by a fault
+  std::string why_unwritten;  // This is empty if some node writes to the disk.
+  bool has_delaying_fault = false;
 };
 
 struct DiskSpec {
@@ -117,7 +117,7 @@ struct DiskSpec {
           .applies(&DiskFacts::why_unwritten)
           .only_if(
               [](auto& disk, const DiskFacts& facts) {
-                return disk.flush.max() > Duration{} || disk.bandwidth || facts.is_delayed;
+                return disk.flush.max() > Duration{} || disk.bandwidth || facts.has_delaying_fault;
               },
               "a flush takes no time; set flush")};
 };

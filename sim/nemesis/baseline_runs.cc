@@ -296,8 +296,7 @@ void measure_restarts(const Scenario& scenario, const Profile& profile, Baseline
 
 Baseline measure_baseline(Scenario scenario, const Profile& profile) {
   Baseline baseline;
-  if (!may_be_shortened(scenario) || !scenario.faults.empty() || scenario.until ||
-      scenario.workload->final_reads)
+  if (!may_be_shortened(scenario) || !scenario.faults.empty() || scenario.workload->final_reads)
     return baseline;
   const bool may_draw_dense_runs =
                  !profile.dense_share.is_zero() && scenario.all_have(Ability::instant_start),
@@ -308,7 +307,10 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
   scenario.seed = 1;  // The result must not depend on which seed of a sweep asks first.
   scenario.expect.reset();
   scenario.check.drop_later_phases();
-  scenario.budget.events = std::min(scenario.budget.events, max_baseline_events);
+  // Neither a cut nor a budget may change the faults that a seed draws.
+  scenario.until.reset();
+  scenario.budget.events = max_baseline_events;
+  scenario.budget.megabytes = std::max(scenario.budget.megabytes, BudgetSpec{}.megabytes);
   BaselineRecorder recorder(scenario);
   const RunOutcome outcome = run(scenario, baseline_demands(scenario), {.recorder = &recorder});
   if (!outcome.violations.empty() || !recorder.first_answer_at) return baseline;

@@ -52,11 +52,13 @@ void adapt_to_tcp(Fault& fault, const Scenario& scenario, Stream& random) {
 }
 
 // Whether the fault stops a node for good although the first group needs every node, or may need it
-// after an operator's change. Liveness could not be judged after it, nor a template's final check.
+// after an operator's change. A check that heals everything could not be judged after it either.
 bool destroys_quorum(const Fault& fault, const Scenario& scenario, bool has_operator) {
   const auto* rot = fault.action.get_if<BitRot>();
   if (rot == nullptr || rot->on_recovery != Finding::refuse) return false;
-  if (has_operator || scenario.has_template()) return true;
+  if (has_operator || scenario.has_template() || scenario.check.heals(Heal::all) ||
+      std::ranges::any_of(scenario.check.events, is_eventually))
+    return true;
   const Group group = scenario.node_groups().front();
   // The injector damages only a minority, and one or two nodes have none.
   if (group.nodes.size() < 3) return false;
@@ -126,7 +128,7 @@ NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& fir
   // halved. The measured latency matters for code that replicates only with its heartbeats.
   context.trip_time =
       std::max({round_trip(scenario) / 2, baseline.median_latency / 2, DenseRunOdds::min_trip});
-  context.duration = scenario.length();
+  context.duration = scenario.duration;
   context.rare_writes = rare_writes_of(first, baseline);
   context.record_kinds = baseline.record_kinds;
   context.message_kinds = message_kinds_of(first, baseline);
@@ -333,8 +335,8 @@ std::vector<Fault> family_faults(const Scenario& scenario, const Profile& profil
 
 // Whether a run may take any time that its faults need, longer or shorter than the scenario says.
 bool has_free_length(const Scenario& scenario) {
-  return may_be_shortened(scenario) && scenario.faults.empty() && !scenario.until &&
-         !scenario.workload->final_reads && !scenario.is_pinned("duration");
+  return may_be_shortened(scenario) && scenario.faults.empty() && !scenario.workload->final_reads &&
+         !scenario.is_pinned("duration");
 }
 
 // Without a baseline, the first election is taken to be over after a timeout.
@@ -345,7 +347,7 @@ Time start_of_service(const Scenario& scenario, const Baseline& baseline) {
 }
 
 Duration max_length_with_episodes(const Scenario& scenario) {
-  if (!has_free_length(scenario)) return scenario.length();
+  if (!has_free_length(scenario)) return scenario.duration;
   return std::min(scenario.duration, max_estimated_wait) * EpisodeRunOdds::max_length_in_durations;
 }
 
@@ -385,7 +387,7 @@ std::vector<Fault> episode_faults(Scenario& scenario, const Profile& profile,
     drawn.faults.push_back(std::move(fault));
   }
   std::erase_if(drawn.faults,
-                [&](const Fault& fault) { return fault.at >= Time{} + scenario.length(); });
+                [&](const Fault& fault) { return fault.at >= Time{} + scenario.duration; });
   return std::move(drawn.faults);
 }
 
@@ -488,9 +490,11 @@ Scenario draw_run(Scenario scenario, const Profile& profile, const Baseline& bas
 
 // Returns the events of the run, at its own pace, in the duration of the original scenario.
 std::uint64_t extrapolated_events(Scenario drawn, const Scenario& original) {
-  drawn.budget.events = std::min(drawn.budget.events, RunCostSamples::max_events_of_dense_run);
+  drawn.until.reset();
+  drawn.budget.events = RunCostSamples::max_events_of_dense_run;
+  drawn.budget.megabytes = std::max(drawn.budget.megabytes, BudgetSpec{}.megabytes);
   const RunOutcome outcome = run(drawn, demands_of(drawn).for_measuring());
-  const Ratio extrapolation{static_cast<std::uint64_t>(original.length().ns),
+  const Ratio extrapolation{static_cast<std::uint64_t>(original.duration.ns),
                             static_cast<std::uint64_t>(outcome.ended.ns) + 1};
   return extrapolation.of(outcome.counters.events);
 }
@@ -518,8 +522,8 @@ std::uint64_t events_per_run(const Scenario& original, const Profile& profile,
   std::uint64_t events = 0;
   for (std::uint64_t seed = 1; seed <= RunCostSamples::drawn_runs; ++seed) {
     const Scenario drawn = draw_run(original, profile, baseline, style, seed);
-    const Ratio length{static_cast<std::uint64_t>(drawn.length().ns),
-                       static_cast<std::uint64_t>(original.length().ns) + 1};
+    const Ratio length{static_cast<std::uint64_t>(drawn.duration.ns),
+                       static_cast<std::uint64_t>(original.duration.ns) + 1};
     events += length.of(pace);
   }
   return events / RunCostSamples::drawn_runs;
@@ -607,9 +611,7 @@ std::string_view why_no_episodes(const Scenario& scenario, const Profile& profil
   if (!has_episodes(profile, nemesis_context_of(scenario, scenario.groups.front(), baseline)))
     return "none of their kinds suits these nodes, so other faults took their place";
   if (has_room_for_episodes(scenario, baseline)) return {};
-  return scenario.length() < scenario.duration
-             ? "\"until\" ends the runs too soon for an episode with these timeouts"
-             : "the duration is too short for an episode with these timeouts; lengthen it";
+  return "the duration is too short for an episode with these timeouts; lengthen it";
 }
 
 bool pins_allow_fresh_keys(const Scenario& scenario) {
@@ -650,7 +652,7 @@ Scenario with_random_faults(const Scenario& original, const Profile& profile, st
   if (style != RunStyle::dense && adds_liveness(profile, scenario)) {
     scenario.check.liveness = Liveness{};
     scenario.check.liveness->timeout_multiple = profile.liveness;
-    scenario.check.liveness->optional = scenario.until || scenario.workload->is_finite();
+    scenario.check.liveness->optional = scenario.workload->is_finite();
   }
   return scenario;
 }

@@ -31,12 +31,13 @@ CorpusCase replay(const Corpus::Entry& entry) {
   if (!outcome.violations.empty()) {
     const Violation& first = outcome.violations.front();
     sentence = first.property + ": " + Names(entry.repro.scenario).of(first.sentence);
-  } else if (sentence = why_stale(outcome); !sentence.empty()) {
-    return {entry.file, entry.repro.property, CorpusResult::stale, sentence};
   } else if (!outcome.reasons.empty()) {
     sentence = outcome.reasons.front().message;
   }
-  return {entry.file, entry.repro.property, judge_entry(entry.repro, outcome), sentence};
+  const CorpusResult result = judge_entry(entry.repro, outcome);
+  if (const std::string stale = why_stale(outcome); result == CorpusResult::held && !stale.empty())
+    return {entry.file, entry.repro.property, CorpusResult::stale, stale};
+  return {entry.file, entry.repro.property, result, sentence};
 }
 
 void add_entry(const std::string& file, const std::string& text, const std::vector<Scenario>& swept,
@@ -45,7 +46,16 @@ void add_entry(const std::string& file, const std::string& text, const std::vect
   if (std::optional<StoredDocument> entry = parse_stored(text, file, problems)) {
     for (Value& member : entry->value.children) {
       const std::string why = member.key == "scenario" ? programs().adopt(member, file, swept) : "";
-      if (!why.empty()) return corpus.skipped.push_back({file, {}, CorpusResult::skipped, why});
+      if (why.empty()) continue;
+      const std::string owner = programs().scenario_file_of(member, entry->value, file);
+      return corpus.skipped.push_back(
+          owner.empty()
+              ? CorpusCase{file,
+                           {},
+                           CorpusResult::orphaned,
+                           why + ", and its own scenario or program is gone; give a scenario the "
+                                 "entry's \"name\", or delete the entry"}
+              : CorpusCase{file, {}, CorpusResult::skipped, "it belongs to " + visible(owner)});
     }
     std::optional<Repro> repro = read_repro(*entry, file, problems);
     if (repro) corpus.entries.push_back({file, std::move(*repro)});
@@ -60,10 +70,10 @@ Corpus load_corpus(const std::string& directory, const std::vector<Scenario>& sw
   Corpus corpus;
   std::vector<std::string> files;
   std::error_code error;
-  for (auto each = fs::directory_iterator(directory, error); !error && each != fs::end(each);
-       each.increment(error)) {
+  for (auto each = fs::recursive_directory_iterator(directory, error);
+       !error && each != fs::end(each); each.increment(error)) {
     const std::string name = each->path().filename().string();
-    if (name.ends_with(".repro.json")) files.push_back((fs::path(directory) / name).string());
+    if (name.ends_with(".repro.json") || name == "repro.json") files.push_back(each->path());
   }
   if (error)
     throw input_error(ErrorCode::cannot_read,
@@ -82,6 +92,41 @@ Corpus load_corpus(const std::string& directory, const std::vector<Scenario>& sw
   }
   if (!mistakes.text.empty()) throw mistakes;
   return corpus;
+}
+
+std::string to_text(const CorpusCase& each) {
+  switch (each.result) {
+    case CorpusResult::held:
+      return "a fixed failure of " + each.property + ", which holds";
+    case CorpusResult::regression:
+      return formatted("a fixed failure of {} is back: {}", each.property, each.sentence);
+    case CorpusResult::inconclusive:
+      return formatted("a fixed failure of {} is now inconclusive: {}", each.property,
+                       each.sentence);
+    case CorpusResult::reproduced:
+      return "a canary of " + each.property + ", reproduced bit for bit";
+    case CorpusResult::same_violation:
+      return "a canary of " + each.property + ", violated again in a different run";
+    case CorpusResult::skipped:
+      return "skipped: " + each.sentence;
+    case CorpusResult::orphaned:
+      return "not played: " + each.sentence;
+    case CorpusResult::stale:
+      return "stale: " + each.sentence;
+    case CorpusResult::missed:
+      return formatted("a canary of {} no longer violates it{}", each.property,
+                       each.sentence.empty() ? std::string(": it holds") : ": " + each.sentence);
+  }
+  return {};
+}
+
+Claim CorpusCase::claim() const {
+  ClaimState state = ClaimState::met;
+  if (result == CorpusResult::regression) state = ClaimState::broken;
+  if (result == CorpusResult::inconclusive || result == CorpusResult::missed ||
+      result == CorpusResult::orphaned)
+    state = ClaimState::undecided;
+  return {ClaimKind::kept_failure, file, state, Note("kept_failure", to_text(*this))};
 }
 
 std::string CorpusCase::command() const {
@@ -118,7 +163,7 @@ CorpusResult judge_entry(const Repro& repro, const RunOutcome& outcome) {
       std::any_of(outcome.checks.begin(), outcome.checks.end(), [&](const CheckTally& check) {
         return check.property == repro.property && check.decided > 0;
       });
-  return outcome.is_starved && tested ? CorpusResult::held : CorpusResult::inconclusive;
+  return outcome.is_starved() && tested ? CorpusResult::held : CorpusResult::inconclusive;
 }
 
 std::vector<CorpusCase> replay_corpus(const Corpus& corpus) {

@@ -17,13 +17,14 @@ enum class CorpusResult : std::uint8_t {
   reproduced,      // a canary that fails as recorded, bit for bit
   same_violation,  // a canary that violates the same property with another trace
   missed,          // a canary that no longer violates its property
-  skipped,         // an entry for a program that the sweep does not have
-  stale            // an entry that no longer reaches its situation, because a fault does not fire
+  skipped,         // an entry of another scenario, which still exists
+  orphaned,        // an entry that no scenario can play any more
+  stale            // an entry that holds, although one of its faults does not fire any more
 };
 constexpr auto enumerators(CorpusResult) {
-  return std::array<std::string_view, 8>{"held",       "regression",     "inconclusive",
+  return std::array<std::string_view, 9>{"held",       "regression",     "inconclusive",
                                          "reproduced", "same_violation", "missed",
-                                         "skipped",    "stale"};
+                                         "skipped",    "orphaned",       "stale"};
 }
 
 struct CorpusCase {
@@ -33,8 +34,11 @@ struct CorpusCase {
   std::string sentence;      // the violation, or why the run is inconclusive or tests nothing
   std::string servers = {};  // the swept file whose real servers the entry has run, if it has any
   bool tests_nothing() const {
-    return result == CorpusResult::skipped || result == CorpusResult::stale;
+    return result == CorpusResult::skipped || result == CorpusResult::orphaned ||
+           result == CorpusResult::stale;
   }
+  Claim claim() const;
+  bool passes() const { return exit_code_of(claim()) == ExitCode::held; }
   // The command that repeats the entry as the sweep has judged it.
   std::string command() const;
   static constexpr auto fields = Fields{
@@ -43,7 +47,9 @@ struct CorpusCase {
       field("sentence", &CorpusCase::sentence).needed(), field("servers", &CorpusCase::servers)};
 };
 
-// The *.repro.json files of a directory, sorted by name.
+std::string to_text(const CorpusCase& each);
+
+// The files *repro.json of a directory and of its subdirectories, sorted by path.
 struct Corpus {
   struct Entry {
     std::string file;

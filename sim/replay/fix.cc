@@ -68,12 +68,13 @@ void require_pass_of_assertion(const Repro& record, RunOutcome& outcome) {
   for (const CommandTally& each : outcome.programs.tallies.commands) {
     if (is_command && each.command == record.promise && each.passes > 0) return;
   }
-  outcome.verdict = Verdict::inconclusive;
-  outcome.is_starved = false;
-  outcome.reasons.push_back(
-      {"assertion_not_reached",
-       is_command ? formatted("the command {} never succeeded", in_quotes(record.promise))
-                  : formatted("the assertion {} was never evaluated", in_quotes(record.promise))});
+  const Note reason(
+      "assertion_not_reached",
+      is_command ? formatted("the command {} never succeeded", in_quotes(record.promise))
+                 : formatted("the assertion {} was never evaluated", in_quotes(record.promise)));
+  settle(outcome.claims, {ClaimKind::assertion, record.promise, ClaimState::undecided, reason});
+  outcome.reasons.push_back(reason);
+  outcome.verdict = verdict_of_all(outcome.claims);
 }
 
 FixTrial with_other_seeds(FixTrial trial, const std::string& property, const FixRunner& run_one) {

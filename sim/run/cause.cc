@@ -53,7 +53,7 @@ Cause cause_of(const Scenario& scenario, const RunOutcome& outcome) {
 bool is_same_failure(const Cause& found, const Cause& wanted) {
   Cause acceptable = wanted;
   // This one property stands for all assertions, exceptions and exits of the code under test.
-  if (wanted.property != "assertion") acceptable.code = found.code;
+  if (wanted.property != assertion_property) acceptable.code = found.code;
   return found == acceptable;
 }
 

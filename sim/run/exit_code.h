@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <optional>
 
 #include "sim/base/errors.h"
 #include "sim/scenario/scenario.h"
@@ -32,15 +31,6 @@ constexpr ExitCode exit_code(Verdict verdict) {
       break;
   }
   return ExitCode::inconclusive;
-}
-
-// Takes the scenario's `expect` into account. A run that holds against the expectation is
-// inconclusive.
-inline ExitCode exit_code(const std::optional<ExpectSpec>& expected, Verdict verdict,
-                          bool as_expected) {
-  if (!expected) return exit_code(verdict);
-  if (as_expected) return ExitCode::held;
-  return verdict == Verdict::held ? ExitCode::inconclusive : exit_code(verdict);
 }
 
 }  // namespace ballast

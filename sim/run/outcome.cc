@@ -45,6 +45,11 @@ Scenario without_event_numbers(Scenario scenario, Duration delay) {
   return scenario;
 }
 
+bool RunOutcome::is_starved() const {
+  return verdict == Verdict::inconclusive &&
+         std::ranges::count(claims, ClaimState::undecided, &Claim::state) == 0;
+}
+
 RunOutcome::RunOutcome() = default;
 RunOutcome::RunOutcome(const RunOutcome&) = default;
 RunOutcome::RunOutcome(RunOutcome&&) noexcept = default;

@@ -10,15 +10,19 @@ Note reason_of_check(std::string_view check, const Note& why) {
   return why.labelled(check).with("check", check);
 }
 
-void Report::mark_too_little_work(Note reason) {
-  reasons.push_back(std::move(reason));
-  ++too_little_work_count;
+void Report::cannot_judge_run(Note reason) {
+  claims.push_back({ClaimKind::work, "whole run", ClaimState::undecided, std::move(reason)});
 }
+
+bool Report::has_claim(ClaimState state) const {
+  return std::ranges::count(claims, state, &Claim::state) > 0;
+}
+
+bool Report::has_open_claim() const { return std::ranges::any_of(claims, &Claim::is_open); }
 
 void Report::add(Report later) {
   std::ranges::move(later.violations, std::back_inserter(violations));
-  std::ranges::move(later.reasons, std::back_inserter(reasons));
-  too_little_work_count += later.too_little_work_count;
+  std::ranges::move(later.claims, std::back_inserter(claims));
   std::ranges::move(later.notes, std::back_inserter(notes));
   std::ranges::move(later.findings, std::back_inserter(findings));
   for (CheckTally& tally : later.checks) {

@@ -10,6 +10,7 @@
 #include "sim/base/note.h"
 #include "sim/protocol/checking/meter.h"
 #include "sim/protocol/checking/violation.h"
+#include "sim/run/claim.h"
 #include "sim/run/liveness/stall.h"
 
 namespace ballast {
@@ -49,19 +50,20 @@ struct HealingReport {
 struct Report {
   std::vector<Violation> violations;
   ViolationEvidence evidence;  // This belongs to the first violation.
-  std::vector<Note> reasons;   // Each says why the run is inconclusive.
-  // Counts the `reasons` that only say that this run tested too little, which other seeds can fix.
-  std::size_t too_little_work_count = 0;
+  // The part has settled these claims, apart from its violations and its tallies. A claim may stand
+  // here several times, with different reasons.
+  std::vector<Claim> claims;
   std::vector<Note> notes;     // These remarks do not affect the verdict.
   std::vector<Note> findings;  // See RunOutcome::findings.
   std::vector<CheckTally> checks;
   MetricValues metrics;
   HealingReport healing;
 
-  // Makes the run inconclusive because it has tested too little, as when no read succeeded.
-  void mark_too_little_work(Note reason);
-  // Whether some reason is one that other seeds cannot make up for.
-  bool has_firm_reason() const { return reasons.size() > too_little_work_count; }
+  // Says that the run as a whole cannot be judged, as when a budget has ended it.
+  void cannot_judge_run(Note reason);
+  // Whether some claim has this state.
+  bool has_claim(ClaimState state) const;
+  bool has_open_claim() const;
   // Appends a later report, but not its evidence. Two parts may judge one property, one by the
   // facts of the nodes and one by their state. The later tally then counts only if the earlier one
   // has decided nothing.

@@ -14,6 +14,7 @@
 #include "sim/run/findings/planned_restarts.h"
 #include "sim/run/findings/program_notes.h"
 #include "sim/run/liveness/liveness.h"
+#include "sim/run/metrics/absent_clients.h"
 #include "sim/run/metrics/measurement.h"
 #include "sim/run/prefix.h"
 #include "sim/run/run_check.h"
@@ -36,6 +37,23 @@ Report report_unmet_end_trigger(const RunView& run) {
         {"until_never_came",
          formatted("the \"until\" of the fault {} at {} never came",
                    in_quotes(name_of(each.fault.action)), to_text(each.fault.at))});
+    break;
+  }
+  return report;
+}
+
+Report report_fault_outside_model(const RunView& run) {
+  Report report;
+  for (const FaultRecord& each : run.injector.history()) {
+    if (!each.outside_model) continue;
+    const bool is_promised =
+        each.fault.action.is<BitRot>() && run.scenario.any_has(Ability::damaged_files);
+    report.notes.push_back(
+        {"outside_fault_model",
+         formatted("the fault \"{}\" at {} {}", name_of(each.fault.action), to_text(each.fault.at),
+                   is_promised ? "may make a server refuse to run"
+                               : "left the fault model, so a violation of safety shows what the "
+                                 "algorithm relies on")});
     break;
   }
   return report;
@@ -141,7 +159,7 @@ class Runner final : public RunExtension {
   }
 
   void note_interruption() {
-    report_.reasons.push_back(
+    report_.cannot_judge_run(
         Note("interrupted", "interrupted at " + to_text(world_.now())).with("at", world_.now()));
   }
 
@@ -178,6 +196,7 @@ class Runner final : public RunExtension {
   // A node that boots takes a step outside any event of the queue, and may break a promise in it.
   void after_faults() {
     reseed_if_due();
+    absent_clients_.after_faults();
     for (RunCheck* check : per_event_checks_) {
       check->after_faults();
       take_news_of(*check);
@@ -223,7 +242,7 @@ class Runner final : public RunExtension {
     // Sent messages count too, because each is a future event.
     if (std::max(events, world_.counters().sent) >= scenario_.budget.events) {
       const std::string busy = overloaded_resource(scenario_, world_);
-      report_.reasons.push_back(
+      report_.cannot_judge_run(
           Note("event_budget_spent", formatted("the budget of {} events was spent at {}{}",
                                                with_commas(scenario_.budget.events), world_.now(),
                                                busy.empty() ? "" : ", while " + busy))
@@ -231,7 +250,7 @@ class Runner final : public RunExtension {
       return true;
     }
     if (events >= storm_window_end_ && is_message_storm()) {
-      report_.reasons.push_back(
+      report_.cannot_judge_run(
           Note("message_storm", formatted("a storm of messages that no timer or client drives went "
                                           "on at {}; set budget.events to let it run",
                                           world_.now()))
@@ -244,7 +263,7 @@ class Runner final : public RunExtension {
     }
     constexpr std::uint64_t bytes_per_megabyte = 1 << 20;
     if (bytes_held(events) / bytes_per_megabyte >= scenario_.budget.megabytes) {
-      report_.reasons.push_back(
+      report_.cannot_judge_run(
           Note("memory_budget_spent",
                formatted("the budget of {} MB of memory was spent at {}",
                          with_commas(scenario_.budget.megabytes), world_.now()))
@@ -289,24 +308,6 @@ class Runner final : public RunExtension {
     return cached_bytes_ + world_.bytes_held();
   }
 
-  // Liveness is only required within the fault model. Adds a note if a fault has left it.
-  bool within_fault_model() {
-    for (const FaultRecord& fault : injector_.history()) {
-      if (!fault.outside_model) continue;
-      const bool is_promised =
-          fault.fault.action.is<BitRot>() && scenario_.any_has(Ability::damaged_files);
-      report_.notes.push_back(
-          {"outside_fault_model",
-           formatted("the fault \"{}\" at {} {}", name_of(fault.fault.action),
-                     to_text(fault.fault.at),
-                     is_promised ? "may make a server refuse to run, so liveness is waived"
-                                 : "left the fault model: liveness is waived, and a violation of "
-                                   "safety shows what the algorithm relies on")});
-      return false;
-    }
-    return true;
-  }
-
   // Replaces a violation of liveness by one of linearizability, if the history has one. Nodes whose
   // data has diverged often stall later, and the wrong answer is nearer to the cause.
   void prefer_linearizability_violation() {
@@ -336,14 +337,15 @@ class Runner final : public RunExtension {
     if (!status_.is_stopped && !status_.duration_ended_at &&
         scenario_.length() < scenario_.duration)
       stop_at_cutoff();
+    why_bounds_are_open_ = status_.is_cut_short ? std::optional(cut_short_at(world_.now()))
+                                                : absent_clients_.why_blind();
+    report_.add(report_fault_outside_model(view()));
     report_.add(planned_restarts_.end_duration());
-    report_.add(operator_commands_.end_duration());
+    operator_commands_.end_duration();
   }
 
   void run_later_phases() {
-    const bool is_liveness_required = within_fault_model();
     for (const auto& check : checks_) {
-      if (!is_liveness_required && check->property() == Liveness::name) continue;
       if (status_.is_stopped || !observer_.violations().empty()) return;
       run_phase([&] { check->extend(*this); });
       take_report_of(*check);
@@ -370,6 +372,8 @@ class Runner final : public RunExtension {
     return observer_.report();
   }
 
+  Report judge_commands() { return operator_commands_.end_run(); }
+
   Report measure_later_phases() {
     return measurement_.end_run(observer_.measure(world_.now(), world_.last_event()));
   }
@@ -380,8 +384,16 @@ class Runner final : public RunExtension {
     const ProgramRemarks remarks = program_remarks(view());
     Report report;
     report.notes = program_notes(remarks.warnings, remarks.unused);
+    if (!remarks.unfinished_sdk_line.empty()) {
+      report.claims.push_back(
+          {ClaimKind::check, std::string(assertion_property), ClaimState::undecided,
+           Note("unfinished_sdk_line",
+                "a program has never ended a line of its SDK's output, which may hold a failed "
+                "assertion: " +
+                    remarks.unfinished_sdk_line)});
+    }
     if (remarks.tallies.assertions.empty()) return report;
-    CheckTally& tally = report.checks.emplace_back(CheckTally{.property = "assertion"});
+    CheckTally& tally = report.checks.emplace_back(CheckTally{std::string(assertion_property)});
     for (const AssertionTally& each : remarks.tallies.assertions)
       tally.decided += each.passes + each.failures;
     return report;
@@ -421,10 +433,10 @@ class Runner final : public RunExtension {
     sampler_.finish();
     // The meters and the history are read first, because finish_checks() frees them.
     for (const auto part :
-         {&Runner::measure_later_phases, &Runner::tell_of_leaders, &Runner::finish_checks,
-          &Runner::remark_on_programs, &Runner::sum_up_checks, &Runner::tell_of_clients,
-          &Runner::tell_of_defaults, &Runner::tell_of_tcp, &Runner::tell_of_faults,
-          &Runner::tell_of_restarts})
+         {&Runner::judge_commands, &Runner::measure_later_phases, &Runner::tell_of_leaders,
+          &Runner::finish_checks, &Runner::remark_on_programs, &Runner::sum_up_checks,
+          &Runner::tell_of_clients, &Runner::tell_of_defaults, &Runner::tell_of_tcp,
+          &Runner::tell_of_faults, &Runner::tell_of_restarts})
       report_.add((this->*part)());
     if (options_.recorder != nullptr)
       run_phase([&] { options_.recorder->end(world_, report_.evidence); });
@@ -442,7 +454,8 @@ class Runner final : public RunExtension {
     if (SteadyState* statistics = observer_.metrics().steady_state())
       outcome.statistics = statistics->report();
     std::vector<MetricValue> values_of_bounds = measurement_.values_of_bounds(outcome.metrics);
-    return with_verdict(view(), std::move(outcome), std::move(all), std::move(values_of_bounds));
+    return with_verdict(view(), std::move(outcome), std::move(all),
+                        {std::move(values_of_bounds), why_bounds_are_open_});
   }
 
   const Scenario& scenario_;
@@ -464,6 +477,8 @@ class Runner final : public RunExtension {
   PlannedRestarts planned_restarts_{view()};
   OperatorCommands operator_commands_{view()};
   DecidingDefaults deciding_defaults_{view()};
+  AbsentClients absent_clients_{view()};
+  std::optional<Note> why_bounds_are_open_;  // See MeasuredBounds.
   // Scenario::until cuts the run short at this time. Without it, this is Time::max().
   const Time cutoff_time_;
   std::uint64_t next_periodic_work_event_ = 0;

@@ -122,15 +122,13 @@ struct ProgramRemarks {
   std::vector<std::string> unused;
   ProgramTallies tallies;
   std::vector<FileLoss> file_losses;
+  std::string unfinished_sdk_line;  // See ProgramReport.
   // The absolute paths of the binaries, libraries and other real files that the programs have read.
   std::vector<std::string> files;
 };
 
 // Compares a run with what is expected of it.
 struct Expectation {
-  // This is the one answer to whether the run passes. The headline, the page and the summary all
-  // derive from it. A caller that sees a second run differ replaces it by `diverged`.
-  ExitCode exit_code = ExitCode::inconclusive;
   std::optional<Verdict> verdict;  // The scenario or the caller expects this one.
   bool as_expected = true;         // The run has that verdict, or none is expected.
   std::vector<Note> missed;        // This has a note for each bound that the run has missed.
@@ -142,14 +140,12 @@ struct Expectation {
 // Everything that a run has found. Each paragraph names the one place that fills it in.
 struct RunOutcome {
   // with_verdict() derives these from the reports of all parts.
+  std::vector<Claim> claims;
   Verdict verdict = Verdict::inconclusive;
-  // Whether the run is inconclusive only because it has tested too little. A sweep over many seeds
-  // counts such runs, but can still pass.
-  bool is_starved = false;
   Expectation expectation;
   std::vector<Violation> violations;  // A run stops at once, so all come from one event.
   ViolationEvidence evidence;
-  std::vector<Note> reasons;  // Each says why the run is inconclusive.
+  std::vector<Note> reasons;  // Each says why a claim is open.
   std::vector<Note> notes;    // These remarks do not affect the verdict.
   // Tells the user what happened, such as elections and outages, in sentences without full stops.
   // It is empty unless the run is recorded.
@@ -178,6 +174,11 @@ struct RunOutcome {
   // The runner collects these two itself. `statistics` is set if the scenario asks for them.
   std::optional<StatisticsReport> statistics;
   PrefixHashes prefixes;
+
+  // This is the one answer to whether the run passes.
+  ExitCode exit_code() const { return exit_code_of_all(claims); }
+  // Whether the run is inconclusive only because it has tested too little.
+  bool is_starved() const;
 
   // The special members are defined out of line, so that they are compiled only once.
   RunOutcome();

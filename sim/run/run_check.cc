@@ -11,11 +11,7 @@ namespace ballast {
 bool RunCheck::is_excused(const MissedDeadline& missed, bool optional) {
   const std::optional<Excuse> excuse = find_excuse(missed);
   if (!excuse) return false;
-  if (excuse->scope == Excuse::Scope::sweep) {
-    cannot_judge(excuse->why);
-  } else {
-    undecided(excuse->why, optional && excuse->scope == Excuse::Scope::run_unless_optional);
-  }
+  doubt(excuse->state, excuse->why, optional && excuse->spares_optional_check);
   return true;
 }
 
@@ -27,14 +23,13 @@ void RunCheck::raise(std::string code, Sentence sentence, Time at, StallEvidence
       {std::string(property_), sentence, run_.world.last_event(), at, {}, {}, std::move(code)});
 }
 
-void RunCheck::cannot_judge(const Note& reason) {
-  report_.reasons.push_back(reason_of_check(property_, reason));
-}
-
-void RunCheck::undecided(const Note& reason, bool optional) {
-  if (why_undecided_) return;
-  why_undecided_ = reason;
-  if (!optional) report_.mark_too_little_work(reason_of_check(property_, reason));
+void RunCheck::doubt(ClaimState state, const Note& reason, bool optional) {
+  if (state == ClaimState::exempt && run_.demands.stands_alone) state = ClaimState::undecided;
+  if (!why_undecided_) why_undecided_ = reason;
+  if (optional || state <= worst_doubt_) return;
+  worst_doubt_ = state;
+  report_.claims.push_back(
+      {ClaimKind::check, std::string(property_), state, reason_of_check(property_, reason)});
 }
 
 Time RunCheck::heal_everything(RunExtension& extension) {
@@ -58,9 +53,7 @@ std::optional<Note> RunCheck::why_not_healed() const {
   return std::nullopt;
 }
 
-Note RunCheck::cut_short_at() const {
-  return {"cut_short", "the run was cut short at " + to_text(run_.world.now())};
-}
+Note cut_short_at(Time end) { return {"cut_short", "the run was cut short at " + to_text(end)}; }
 
 void RunCheck::tally(std::uint64_t decided) {
   report_.checks.push_back({std::string(property_), decided, why_undecided_});

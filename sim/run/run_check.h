@@ -16,6 +16,8 @@ namespace ballast {
 
 struct MissedDeadline;
 
+Note cut_short_at(Time end);
+
 // Lets a check go on with the run after the scenario's duration, under the run's budgets and safety
 // checks.
 class RunExtension {
@@ -61,7 +63,7 @@ class RunCheck {
   virtual void judge_history_so_far(const KeptHistory& /*history*/) {}
 
   // Runs a further phase after the duration. The runner skips this after a violation, or if the run
-  // was cut short. A fault outside the fault model waives only the phase of `liveness`.
+  // was cut short.
   virtual void extend(RunExtension& /*extension*/) {}
 
   // Judges the history of a run that has ended in a stall, or without a violation.
@@ -73,8 +75,8 @@ class RunCheck {
 
   // Returns what the check has found since the last call.
   Report take_report() { return std::exchange(report_, {}); }
-  // Whether that holds a violation, or a reason to call the run inconclusive.
-  bool has_news() const { return !report_.violations.empty() || !report_.reasons.empty(); }
+  // Whether that holds a violation, or a doubt.
+  bool has_news() const { return !report_.violations.empty() || !report_.claims.empty(); }
 
  protected:
   // Returns true if the missed deadline may not be the nodes' fault, as under overload. It then
@@ -83,19 +85,25 @@ class RunCheck {
   // Reports a lack of progress that became a violation at `at`, and names any overloaded resource.
   // `code` is a stable name for the kind of failure, such as "no_answer".
   void raise(std::string code, Sentence sentence, Time at, StallEvidence stall);
-  // Makes the run inconclusive, and a sweep with it.
-  void cannot_judge(const Note& reason);
-  // Says that the run has given the check nothing to judge. The run is then inconclusive unless the
-  // check is optional, but a sweep can still hold through its other runs. Only the first reason is
-  // kept.
-  void undecided(const Note& reason, bool optional = false);
+  // These end the check's claim without a result, and keep only the first reason for each state.
+  //
+  // Something was owed, and the run cannot tell whether it would have come. No other run of a sweep
+  // can make up for that, because all runs that fail may be of this kind.
+  void cannot_judge(const Note& reason) { doubt(ClaimState::undecided, reason); }
+  // Nothing was owed: the run has given the check nothing to judge. An optional check then makes no
+  // claim at all.
+  void starve(const Note& reason, bool optional = false) {
+    doubt(ClaimState::starved, reason, optional);
+  }
+  // The run's faults rule out what the check demands. That exempts the run only if they are random.
+  void waive(const Note& reason) { doubt(ClaimState::exempt, reason); }
+  void doubt(ClaimState state, const Note& reason, bool optional = false);
   // Takes over the run, ends all faults and starts all nodes. Returns the time until which the
   // faults still show, as in a connection that is backing off. The run may have stopped meanwhile.
   Time heal_everything(RunExtension& extension);
   // Returns a reason if a node has stayed down after that.
   std::optional<Note> why_not_healed() const;
-  // Returns the reason to pass to undecided() if the run was cut short.
-  Note cut_short_at() const;
+  void cut_short() { cannot_judge(cut_short_at(run_.world.now())); }
   // Records how many operations or deadlines the check has verified. With 0, it has proved nothing.
   void tally(std::uint64_t decided);
 
@@ -105,6 +113,7 @@ class RunCheck {
  private:
   std::string_view property_;
   std::optional<Note> why_undecided_;
+  ClaimState worst_doubt_ = ClaimState::met;
 };
 
 // Creates the checks that the scenario asks for.

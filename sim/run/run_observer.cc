@@ -272,7 +272,8 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   } else if (seen.what == OccurrenceKind::assertion_failed) {
     const BrokenRule& broken = *seen.broken_rule;
     checks_.violations().raise(
-        {.property = broken.is_wrong_setting ? wrong_setting_property : "assertion",
+        {.property =
+             std::string(broken.is_wrong_setting ? wrong_setting_property : broken.property),
          .sentence = broken.text(),
          .event = seen.event,
          .at = seen.at,
@@ -387,7 +388,7 @@ Report RunObserver::report() const {
   }
   for (const Violation& violation : checks_.violations().all()) {
     if (violation.property == wrong_setting_property) {
-      report.reasons.push_back(
+      report.cannot_judge_run(
           Note("wrong_setting", violation.sentence.text()).with("rule", violation.code));
     } else {
       report.violations.push_back(violation);
@@ -396,8 +397,12 @@ Report RunObserver::report() const {
   for (const Checks::Active& check : checks_.active()) {
     const std::optional<Note>& why = check.decisions.why_undecided;
     report.checks.push_back({std::string(check.info.name), checks_.decided(check), why});
-    if (check.info.judges_objectives && judges_objectives_ && why) {
-      report.mark_too_little_work(reason_of_check(check.info.name, *why));
+    if (!why) continue;
+    const bool is_owed = why->code == "cut_short";
+    if (is_owed || (check.info.judges_objectives && judges_objectives_)) {
+      report.claims.push_back({ClaimKind::check, std::string(check.info.name),
+                               is_owed ? ClaimState::undecided : ClaimState::starved,
+                               reason_of_check(check.info.name, *why)});
     }
   }
   return report;

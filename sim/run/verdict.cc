@@ -2,10 +2,9 @@
 
 #include <algorithm>
 
-#include "sim/run/exit_code.h"
 #include "sim/run/findings/program_notes.h"
 #include "sim/run/liveness/liveness.h"
-#include "sim/run/metrics/bounds.h"
+#include "sim/run/run_claims.h"
 #include "sim/run/work.h"
 #include "sim/scenario/notes.h"
 
@@ -60,55 +59,21 @@ std::vector<GoalTally> count_goals(const Scenario& scenario, const World& world)
   return all;
 }
 
-Verdict verdict_of(const std::vector<Violation>& violations, const Report& report) {
-  if (!violations.empty()) return Verdict::violated;
-  return report.reasons.empty() ? Verdict::held : Verdict::inconclusive;
+// An unfired fault or a missing leader explains more than the metric that it leaves unobserved, and
+// that more than a lack of work.
+void add_bounds(std::vector<Claim> bounds, Report& report) {
+  const bool is_explained = report.has_claim(ClaimState::undecided);
+  report.claims.insert(is_explained ? report.claims.end() : report.claims.begin(), bounds.begin(),
+                       bounds.end());
 }
 
-bool is_expected(const Scenario& scenario, Verdict verdict,
-                 const std::vector<Violation>& violations) {
-  if (!scenario.expect) return true;
-  const std::optional<std::string>& property = scenario.expect->property;
-  return verdict == scenario.expect->verdict &&
-         (!property || violations.empty() || violations.front().property == *property);
-}
-
-// Returns the bounds that the run has missed. Adds to the report why any are not judged.
-std::vector<Note> apply_bounds(const RunView& run, const RunOutcome& outcome, Report& report) {
-  const std::optional<ExpectSpec>& expect = run.scenario.expect;
-  if (!expect || expect->bounds.empty()) return {};
-  if (!run.demands.judges_objectives) {
-    report.notes.push_back(bounds_need_own_faults());
-    return {};
+// A claim that nobody has settled is mostly a consequence, so it counts only as the sole reason.
+std::vector<Note> reasons_of(const std::vector<Claim>& reported, const std::vector<Claim>& all) {
+  std::vector<Note> reasons;
+  for (const Claim& each : std::ranges::any_of(reported, &Claim::is_open) ? reported : all) {
+    if (each.is_open() && std::ranges::count(reasons, *each.why) == 0) reasons.push_back(*each.why);
   }
-  const Verdict verdict = verdict_of(outcome.violations, report);
-  if (verdict == Verdict::violated && !is_expected(run.scenario, verdict, outcome.violations))
-    return {};
-  if (outcome.cut_short && verdict == Verdict::inconclusive) {
-    // The run may have missed a bound, so the other seeds of a sweep cannot make up for it.
-    report.too_little_work_count = 0;
-    report.notes.push_back({"bounds_need_whole_run",
-                            "the bounds of expect are not judged: the run was cut short",
-                            "expect"});
-    return {};
-  }
-  // A violated run cannot also be inconclusive, and must not pass with an undecided bound.
-  BoundsVerdict bounds = judge_bounds(expect->bounds, outcome.expectation.values, outcome.metrics,
-                                      /*must_decide=*/verdict == Verdict::violated);
-  // An unfired fault or a missing leader explains more than the metric that it leaves unobserved.
-  report.reasons.insert(report.has_firm_reason() ? report.reasons.end() : report.reasons.begin(),
-                        bounds.undecided.begin(), bounds.undecided.end());
-  return std::move(bounds.missed);
-}
-
-ExitCode exit_code_of(const RunView& run, const RunOutcome& outcome) {
-  const Expectation& expectation = outcome.expectation;
-  if (run.status.is_interrupted) return ExitCode::interrupted;
-  if (!run.demands.expects_violation)
-    return worse(exit_code(run.scenario.expect, outcome.verdict, expectation.as_expected),
-                 expectation.missed.empty() ? ExitCode::held : ExitCode::too_slow);
-  if (outcome.verdict == Verdict::violated) return ExitCode::held;
-  return outcome.verdict == Verdict::held ? ExitCode::violated : ExitCode::inconclusive;
+  return reasons;
 }
 
 // Violations are part of the fingerprint; the choice of checks is not.
@@ -135,30 +100,27 @@ RunOutcome counts_of(const RunView& run) {
 }
 
 RunOutcome with_verdict(const RunView& run, RunOutcome outcome, Report report,
-                        std::vector<MetricValue> values_of_bounds) {
+                        MeasuredBounds bounds) {
   outcome.violations = std::move(report.violations);
   outcome.evidence = std::move(report.evidence);
   outcome.checks = std::move(report.checks);
   outcome.healing = std::move(report.healing);
   outcome.fingerprint = fingerprint_of(run.world, outcome.violations);
   report.add(find_lack_of_work(run, outcome, report));
+  add_bounds(judge_bounds(run, outcome, bounds), report);
+  outcome.claims = claims_of(run, outcome, report.claims);
+  outcome.verdict = verdict_of_all(outcome.claims);
+  outcome.reasons = reasons_of(report.claims, outcome.claims);
   Expectation& expectation = outcome.expectation;
-  expectation.values = std::move(values_of_bounds);
-  expectation.missed = apply_bounds(run, outcome, report);
-  outcome.verdict = verdict_of(outcome.violations, report);
-  outcome.is_starved = outcome.verdict == Verdict::inconclusive && !report.has_firm_reason();
-  if (run.demands.expects_violation) {
-    expectation.verdict = Verdict::violated;
-    expectation.as_expected = outcome.verdict == Verdict::violated;
-  } else if (run.scenario.expect) {
-    expectation.verdict = run.scenario.expect->verdict;
-    expectation.as_expected = is_expected(run.scenario, outcome.verdict, outcome.violations);
+  expectation.values = std::move(bounds.values);
+  for (const Claim& each : outcome.claims) {
+    if (each.kind == ClaimKind::bound && each.state == ClaimState::broken)
+      expectation.missed.push_back(*each.why);
   }
-  expectation.exit_code = exit_code_of(run, outcome);
+  apply_expectation(run, outcome);
   if (!(expectation.verdict && expectation.as_expected) &&
       std::ranges::count(outcome.violations, Liveness::name, &Violation::property) > 0)
     report.notes.push_back(weaker_liveness_note());
-  outcome.reasons = std::move(report.reasons);
   outcome.findings = std::move(report.findings);
   outcome.notes = notes_of(run.scenario);
   std::ranges::move(report.notes, std::back_inserter(outcome.notes));

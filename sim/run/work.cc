@@ -11,11 +11,20 @@
 namespace ballast {
 namespace {
 
-// Makes the run inconclusive. Unless it stands alone, a sweep can still pass through its other
-// seeds: random faults may by chance prevent any election or success.
-void mark_inconclusive(const RunDemands& demands, Note reason, Report& report) {
-  demands.stands_alone ? report.reasons.push_back(std::move(reason))
-                       : report.mark_too_little_work(std::move(reason));
+constexpr const char* faults_claim = "faults fire";
+constexpr const char* service_claim = "nodes work";
+constexpr const char* judged_claim = "answers are judged";
+
+void mark_starved(std::string claim, Note reason, Report& report) {
+  report.claims.push_back(
+      {ClaimKind::work, std::move(claim), ClaimState::starved, std::move(reason)});
+}
+
+// Random faults may by chance prevent any election or success. A run that stands alone has no such
+// explanation.
+void mark_lacking(const RunDemands& demands, std::string claim, Note reason, Report& report) {
+  mark_starved(std::move(claim), std::move(reason), report);
+  if (demands.stands_alone) report.claims.back().state = ClaimState::undecided;
 }
 
 void require_faults_fired(const RunView& run, const RunOutcome& outcome, Report& report) {
@@ -40,7 +49,7 @@ void require_faults_fired(const RunView& run, const RunOutcome& outcome, Report&
     if (fault.was_held_back && any_fired) {
       report.notes.push_back(std::move(reason));
     } else {
-      mark_inconclusive(demands, std::move(reason), report);
+      mark_lacking(demands, faults_claim, std::move(reason), report);
       if (fault.was_held_back) break;  // All others were held back too.
     }
   }
@@ -54,7 +63,7 @@ void require_faults_fired(const RunView& run, const RunOutcome& outcome, Report&
   if (any_fired)
     return report.notes.push_back(
         {"faults_after_end", text + with_commas(faults_after_end) + " of its faults"});
-  mark_inconclusive(demands, {"ended_before_faults", text + "its first fault"}, report);
+  mark_lacking(demands, faults_claim, {"ended_before_faults", text + "its first fault"}, report);
 }
 
 // Validation cannot know which programs will say who leads. A fault that has hit the leader of one
@@ -68,7 +77,7 @@ void require_unambiguous_leader(const RunView& run, const RunOutcome& outcome, R
     for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
       if (g == each.leader_group || !outcome.activity.leaders.states_leader(g)) continue;
       const std::string& other = scenario.groups[g].name;
-      return report.reasons.push_back(
+      return report.cannot_judge_run(
           Note("ambiguous_leader", formatted("the fault \"{}\" at {} looked for the leader in {}, "
                                              "but {} has one; name the group, as in {}",
                                              name_of(each.fault.action), each.fault.at,
@@ -106,7 +115,7 @@ void require_awaited_writes(const RunDemands& demands, const World& world,
                           "the kind {}",
                           CrashAtWrite::name, each.fault.at, in_quotes(crash->of)));
     reason.with("fault", CrashAtWrite::name).with("at", each.fault.at).with("suppressed", false);
-    mark_inconclusive(demands, std::move(reason), report);
+    mark_lacking(demands, faults_claim, std::move(reason), report);
   }
 }
 
@@ -219,40 +228,40 @@ Note why_operation_is_untested(std::string_view name, const OperationTally& tall
 
 // Each kind of operation must succeed at least once. For example, a store that fails every read is
 // linearizable, whatever it does with the writes.
-void require_success_of_each_operation(const Workload& workload, const RunOutcome& outcome,
-                                       Report& report) {
+void require_success_of_each_operation(const Workload& workload, const RunDemands& demands,
+                                       const RunOutcome& outcome, Report& report) {
   for (const Operation operation : operations_of(workload)) {
     const OperationTally tally = outcome.operations.of_kind(operation);
+    const std::string_view name = name_of(operation);
+    const std::string claim = formatted("{} succeeds", name);
     // As with the fault `administer`, a scripted command that has failed has tested nothing.
     if (operation == Operation::administer && tally.ok > 0 && tally.ok < tally.invoked) {
-      report.mark_too_little_work(
+      mark_starved(
+          claim,
           {"command_failed",
            formatted("{} of the {} in workload.script failed; the fault \"administer\" says why",
-                     tally.invoked - tally.ok, counted(tally.invoked, "command"))});
+                     tally.invoked - tally.ok, counted(tally.invoked, "command"))},
+          report);
     }
-    if (tally.ok > 0) continue;
-    const std::string_view name = name_of(operation);
-    report.mark_too_little_work(
-        why_operation_is_untested(name, tally, outcome).with("operation", name));
+    if (tally.ok > 0) {
+      report.claims.push_back({ClaimKind::work, claim, ClaimState::met});
+      continue;
+    }
+    mark_starved(claim, why_operation_is_untested(name, tally, outcome).with("operation", name),
+                 report);
+    // Other runs may ask for a rare operation.
+    if (tally.invoked == 0 && !demands.stands_alone) report.claims.back().state = ClaimState::idle;
   }
 }
 
 void require_mandatory_goals(const RunOutcome& outcome, Report& report) {
   for (const GoalTally& goal : outcome.goals) {
     if (goal.count > 0 || goal.if_idle.empty()) continue;
-    report.mark_too_little_work(
+    mark_starved(
+        service_claim,
         Note("idle_algorithm", formatted("{} had nothing to do: {}", goal.algorithm, goal.if_idle))
-            .with("algorithm", goal.algorithm));
-  }
-}
-
-// Makes the run inconclusive if a check that the user has named verified nothing, and says why.
-void require_results_of_named_checks(const std::vector<std::string>& names,
-                                     const RunOutcome& outcome, Report& report) {
-  for (const CheckTally& tally : outcome.checks) {
-    if (tally.decided > 0 || !tally.why_undecided) continue;
-    if (std::count(names.begin(), names.end(), tally.property) == 0) continue;
-    report.mark_too_little_work(reason_of_check(tally.property, *tally.why_undecided));
+            .with("algorithm", goal.algorithm),
+        report);
   }
 }
 
@@ -295,21 +304,16 @@ std::string why_no_check_covers_store(const Scenario& scenario, const RunOutcome
   return {};
 }
 
-void require_check_results(const Scenario& scenario, const RunDemands& demands,
-                           const RunOutcome& outcome, Report& report) {
+void require_check_results(const Scenario& scenario, const RunOutcome& outcome, Report& report) {
   if (const std::string why = why_no_check_covers_store(scenario, outcome); !why.empty())
-    return report.mark_too_little_work({"store_not_judged", why});
+    return mark_starved(judged_claim, {"store_not_judged", why}, report);
   if (const std::optional<Note> why = why_history_proves_nothing(outcome)) {
-    return report.mark_too_little_work(reason_of_check(Linearizable::name, *why));
+    return mark_starved(judged_claim, reason_of_check(Linearizable::name, *why), report);
   }
   const bool named = scenario.check.selects_safety_checks();
   if (std::any_of(outcome.checks.begin(), outcome.checks.end(),
-                  [](const CheckTally& tally) { return tally.decided > 0; })) {
-    // Random faults may leave a check, such as that of an SLO, without a result in every run.
-    if (named && demands.stands_alone)
-      require_results_of_named_checks(*scenario.check.safety, outcome, report);
+                  [](const CheckTally& tally) { return tally.decided > 0; }))
     return;
-  }
   std::string reasons;
   for (const CheckTally& tally : outcome.checks) {
     if (tally.why_undecided)
@@ -321,7 +325,7 @@ void require_check_results(const Scenario& scenario, const RunDemands& demands,
     reasons = named ? "; name checks that concern these algorithms, or leave out \"check\""
                     : "; the nodes stated no fact that a check reads";
   }
-  report.mark_too_little_work({"no_check_decided", "no check decided anything" + reasons});
+  mark_starved(judged_claim, {"no_check_decided", "no check decided anything" + reasons}, report);
 }
 
 }  // namespace
@@ -339,11 +343,17 @@ Report find_lack_of_work(const RunView& run, const RunOutcome& outcome, const Re
   const Scenario& scenario = run.scenario;
   const RunDemands& demands = run.demands;
   Report report;
+  // Each of these claims is met unless a reason against it follows.
+  const auto claim = [&](const char* name) {
+    if (outcome.violations.empty())
+      report.claims.push_back({ClaimKind::work, name, ClaimState::met});
+  };
+  if (!std::ranges::all_of(scenario.faults, &Fault::optional)) claim(faults_claim);
   require_faults_fired(run, outcome, report);
   require_unambiguous_leader(run, outcome, report);
   require_awaited_writes(demands, run.world, outcome, report);
   if (outcome.statistics && !outcome.statistics->converged) {
-    report.reasons.push_back({"statistics_not_converged", outcome.statistics->shortfall()});
+    report.cannot_judge_run({"statistics_not_converged", outcome.statistics->shortfall()});
   }
   const bool leaderless = outcome.activity.elections() == 0 &&
                           (outcome.operations.ok == 0 || outcome.activity.candidacies > 0);
@@ -352,21 +362,24 @@ Report find_lack_of_work(const RunView& run, const RunOutcome& outcome, const Re
   const std::optional<Note> split = leaderless ? split_votes(scenario) : std::nullopt;
   if (split && !outcome.violations.empty())
     report.notes.push_back({"no_leader", "no leader: " + split->message});
-  if (earlier.has_firm_reason() || report.has_firm_reason()) return report;
+  if (earlier.has_claim(ClaimState::undecided) || report.has_claim(ClaimState::undecided))
+    return report;
   const std::optional<Note> idle = scenario.workload
                                        ? why_no_success(scenario, outcome)
                                        : why_idle_without_workload(scenario, demands, outcome);
-  if (no_leader) mark_inconclusive(demands, *no_leader, report);
-  if (idle) mark_inconclusive(demands, *idle, report);
+  claim(service_claim);
+  if (no_leader) mark_lacking(demands, service_claim, *no_leader, report);
+  if (idle) mark_lacking(demands, service_claim, *idle, report);
   if (no_leader || idle || !outcome.violations.empty()) return report;
   if (const auto note = elections_only_note(scenario, demands)) report.notes.push_back(*note);
   if (scenario.client_count() > 0)
-    require_success_of_each_operation(*scenario.workload, outcome, report);
+    require_success_of_each_operation(*scenario.workload, demands, outcome, report);
   require_mandatory_goals(outcome, report);
   if (!demands.checks) {
-    report.reasons.push_back({"checks_disabled", "nothing was checked"});
-  } else if (earlier.reasons.empty() && report.reasons.empty()) {
-    require_check_results(scenario, demands, outcome, report);
+    report.cannot_judge_run({"checks_disabled", "nothing was checked"});
+  } else if (!earlier.has_open_claim() && !report.has_open_claim()) {
+    claim(judged_claim);
+    require_check_results(scenario, outcome, report);
   }
   return report;
 }

@@ -59,11 +59,11 @@ constexpr FormatKey<Codec, S, T> format_key(std::string_view name, T S::* member
 
 // The surroundings of a key that is being read.
 struct KeyContext {
-  const Value& parent;  // the object that has the key
+  const Value& parent;  // This object has the key.
   ObjectReader& object;
   Reader& r;
-  const Scenario& scenario;       // as far as it has been read
-  const Value* nodes = nullptr;   // the object that has all groups
+  const Scenario& scenario;       // It has the keys that were read so far.
+  const Value* nodes = nullptr;   // This object has all groups.
   bool are_groups_known = false;  // They have been read without an error.
 };
 

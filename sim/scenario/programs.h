@@ -52,6 +52,12 @@ class Programs {
   // that are being swept. Returns why it cannot; empty if it can, or has no program.
   virtual std::string adopt(Value& recorded, const std::string& file,
                             const std::vector<Scenario>& swept) const;
+  // Returns the file of the scenario from which such an entry stems, if that and its programs still
+  // exist, and else an empty text.
+  virtual std::string scenario_file_of(const Value& /*recorded*/, const Value& /*entry*/,
+                                       const std::string& /*file*/) const {
+    return {};
+  }
 
   // Checks a scenario whose nodes speak a dialect, and keeps its clients from repeating requests.
   // `checks` is the place of "check". Leaves other scenarios alone.
@@ -80,6 +86,8 @@ class Programs {
   virtual std::unique_ptr<WorkloadDriver> make_driver(const Scenario& scenario) const;
   // The properties that the checks of dialects report.
   virtual std::vector<std::string_view> properties() const { return {}; }
+  // Whether a violation with this code is an answer that breaks the rules of Ballast's protocol.
+  virtual bool is_malformed_answer(std::string_view /*code*/) const { return false; }
 
   // Makes the runs of this scenario write to the returned log, which must outlive them.
   virtual std::unique_ptr<ProgramLog> listen(Scenario&) const;

@@ -236,6 +236,8 @@ struct ExpectSpec {
   Verdict verdict = Verdict::held;
   std::optional<std::string> property;
   std::vector<Requirement> bounds = {};  // the further keys, which depend on the algorithms
+  // Returns the message in a property of the form "assertion: MESSAGE".
+  std::optional<std::string_view> assertion() const;
   static constexpr std::string_view name = "expect";
   static constexpr std::string_view doc =
       "The expected result of the scenario. Any further key names a metric and bounds it, as in "
@@ -245,7 +247,8 @@ struct ExpectSpec {
   static constexpr auto fields =
       Fields{field("verdict", &ExpectSpec::verdict, "The verdict that a run should have."),
              field("property", &ExpectSpec::property,
-                   "For a violation: the property that is violated first.")
+                   "For a violation: the property that is violated first, or one assertion of a "
+                   "program, as in \"assertion: no balance is negative\".")
                  .only_if([](auto& c) { return c.verdict == Verdict::violated; },
                           "the expected verdict is not violated")};
 };

@@ -19,7 +19,7 @@ namespace {
 // A run can violate a check, an assertion of the algorithm, or the property of a dialect.
 bool is_property(const Value& expect, std::string_view name, Reader& r) {
   std::vector<std::string_view> names = check_names();
-  names.push_back("assertion");
+  names.push_back(assertion_property);
   names.push_back(Invariant::property);
   names.push_back(Linearizable::weaker);
   for (const std::string_view property : programs().properties()) names.push_back(property);
@@ -200,7 +200,8 @@ struct ScenarioFormat::ExpectCodec {
     ObjectReader object(v, in.r);
     for_each_field(expect,
                    [&](const FieldSpec& key, auto& out) { object.may_have(key.name, out); });
-    if (expect.property && !is_property(v, *expect.property, in.r)) object.fail();
+    if (expect.property && !expect.assertion() && !is_property(v, *expect.property, in.r))
+      object.fail();
     std::vector<Metric> metrics =
         in.are_groups_known ? nameable_metrics(s) : nameable_metrics(Scenario{});
     for (const Value& member : v.children) {
@@ -215,6 +216,12 @@ struct ScenarioFormat::ExpectCodec {
     return in.are_groups_known && object.finish();
   }
 };
+
+std::optional<std::string_view> ExpectSpec::assertion() const {
+  constexpr std::string_view prefix = "assertion: ";
+  if (!property || !property->starts_with(prefix)) return std::nullopt;
+  return std::string_view(*property).substr(prefix.size());
+}
 
 void write_json(JsonWriter& w, const ExpectSpec& expect) {
   w.begin_object().member("verdict", name_of(expect.verdict)).key("property");

@@ -17,7 +17,7 @@ struct StoredFormats {
   friend bool operator==(const StoredFormats&, const StoredFormats&) = default;
 };
 
-inline constexpr StoredFormats present_formats{.run = 3, .repro = 1, .trace = 8, .sweep = 4};
+inline constexpr StoredFormats present_formats{.run = 4, .repro = 2, .trace = 8, .sweep = 5};
 
 // This last line of a history keeps `ballast check` from passing a part for the whole.
 inline constexpr std::string_view cut_history_line =

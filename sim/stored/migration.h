@@ -59,5 +59,6 @@ const std::vector<FormatStep>& steps();
 std::vector<Migration> migrations_within_0_2();
 std::vector<Migration> migrations_to_0_3();
 std::vector<Migration> migrations_to_0_4();
+std::vector<Migration> migrations_within_0_4();
 
 }  // namespace ballast::stored

@@ -24,7 +24,8 @@ const std::vector<FormatStep>& steps() {
       {{0, 2}, {.run = 2, .repro = 1, .trace = 3, .sweep = 2}, {}},
       {{0, 2}, {.run = 3, .repro = 1, .trace = 5, .sweep = 3}, migrations_within_0_2()},
       {{0, 3}, {.run = 3, .repro = 1, .trace = 6, .sweep = 3}, migrations_to_0_3()},
-      {{0, 4}, {.run = 3, .repro = 1, .trace = 8, .sweep = 4}, migrations_to_0_4()}};
+      {{0, 4}, {.run = 3, .repro = 1, .trace = 8, .sweep = 4}, migrations_to_0_4()},
+      {{0, 4}, {.run = 4, .repro = 2, .trace = 8, .sweep = 5}, migrations_within_0_4()}};
   return all;
 }
 
@@ -69,6 +70,7 @@ std::span<const FormatStep> steps_after(FormatOfKind kind, const Value& header,
   for (auto each = own; each != steps().end(); ++each) {
     if (age_of(*each) <= age && age_of(*each) > age_of(*own)) own = each;
   }
+  if (age_of(*own) == age_of(steps().back())) return {};
   return {std::next(own), steps().end()};
 }
 
@@ -97,8 +99,8 @@ Identity identify_summary(Value& summary) {
   // These are the numbers of the steps that follow the early 0.2.0, the later one, and 0.4.0.
   constexpr std::size_t after_early_0_2 = 1;
   constexpr std::size_t after_0_2 = 2;
-  constexpr std::size_t after_0_4 = 4;
-  std::size_t first_missing = has_old_lists ? after_0_2 : after_0_4;
+  constexpr std::size_t after_early_0_4 = 4;
+  std::size_t first_missing = has_old_lists ? after_0_2 : after_early_0_4;
   if (summary.find("asked_metrics") == nullptr) first_missing = after_early_0_2;
   return {part, nullptr, std::span(steps()).subspan(first_missing)};
 }

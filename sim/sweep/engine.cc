@@ -14,6 +14,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/cancellation.h"
 #include "sim/nemesis/random_faults.h"
+#include "sim/scenario/programs.h"
 #include "sim/trials/wall_clock.h"
 
 namespace ballast {
@@ -44,6 +45,27 @@ class PendingRow {
   SweepRow row_;
   std::array<std::vector<std::uint64_t>, 3> packed_;
 };
+
+// Whether the scenario has claims that only its own faults can settle.
+bool has_objectives(const Scenario& scenario) {
+  const auto is_objective = [](const std::string& name) {
+    const CheckInfo* check = find_check(name);
+    return check != nullptr && check->judges_objectives;
+  };
+  return (scenario.expect && !scenario.expect->bounds.empty()) ||
+         (scenario.check.selects_safety_checks() &&
+          std::ranges::any_of(*scenario.check.safety, is_objective));
+}
+
+bool needs_larger_budget(const RunOutcome& outcome, const BudgetSpec& given,
+                         const SweepCell& cell) {
+  const auto lacks = [&](const Note& reason) {
+    return reason.code == "consistency_undecided" ||
+           (reason.code == "event_budget_spent" && given.events < cell.larger_events) ||
+           (reason.code == "memory_budget_spent" && given.megabytes < cell.larger_megabytes);
+  };
+  return outcome.verdict == Verdict::inconclusive && std::ranges::any_of(outcome.reasons, lacks);
+}
 
 // The workers share the ownership of the engine, because an abandoned one outlives run_sweep().
 class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
@@ -148,9 +170,16 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     return part_.ended == SweepEnd::at_failure || part_.ended == SweepEnd::covered;
   }
 
+  // Whether a violation with this code ends the sweep. A malformed answer is a mistake that no
+  // further seed explains. Shards go on, because `merge` needs all their runs.
+  bool ends_sweep(std::string_view code) const {
+    return part_.plan.fail_fast || (part_.shard.count == 1 && programs().is_malformed_answer(code));
+  }
+
   void end_if_stop_condition_holds() {
     if (part_.plan.until_covered && covers_all_goals(part_.totals)) part_.ended = SweepEnd::covered;
-    if (part_.plan.fail_fast && !part_.totals.kinds.empty()) part_.ended = SweepEnd::at_failure;
+    const auto ends = [&](const FailureKind& kind) { return ends_sweep(kind.first.code); };
+    if (std::ranges::any_of(part_.totals.kinds, ends)) part_.ended = SweepEnd::at_failure;
     if (has_met_stop_condition()) abandon_runs();
   }
 
@@ -158,26 +187,38 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     return options_.deadline && wall_milliseconds() >= *options_.deadline;
   }
 
-  SweepRow execute_run(std::uint64_t run) const {
+  // A run that spends a budget is made once more, with a larger one.
+  SweepRow judge_run(std::uint64_t run, RunVariant variant) const {
     const std::uint64_t cell = runs_.cell(run);
-    const std::string replay_command =
-        run_command(loaded_.plan.cells[static_cast<std::size_t>(cell)], runs_.seed(run));
+    const SweepCell& planned = loaded_.plan.cells[static_cast<std::size_t>(cell)];
+    const std::string replay_command = run_command(planned, runs_.seed(run), variant);
     set_replay_command(replay_command.c_str());
-    const Scenario scenario = loaded_.scenario(cell, runs_.seed(run));
-    const bool random_faults = loaded_.has_random_faults(cell);
+    const Scenario scenario = loaded_.scenario(cell, runs_.seed(run), variant);
     RunDemands demands = demands_of(scenario);
-    demands.limits_search = true;
-    const auto run_once = [&] {
-      return sweep_row(loaded_.plan, run, cell, scenario, ballast::run(scenario, demands),
-                       random_faults);
+    demands.limits_search = !variant.has_larger_budget;
+    const auto row_of = [&](const RunOutcome& outcome) {
+      return sweep_row(loaded_.plan, run, cell, scenario, outcome,
+                       loaded_.has_random_faults(cell) && !variant.is_as_written, variant);
     };
-    SweepRow row = run_once();
-    if (runs_.is_repeated(run)) {
+    const RunOutcome outcome = ballast::run(scenario, demands);
+    if (!variant.has_larger_budget && needs_larger_budget(outcome, scenario.budget, planned))
+      return judge_run(run, {variant.is_as_written, /*has_larger_budget=*/true});
+    SweepRow row = row_of(outcome);
+    if (runs_.is_repeated(run) && !variant.is_as_written) {
       row.repeated = true;
-      row.diverged = run_once().csv != row.csv;
+      row.diverged = row_of(ballast::run(scenario, demands)).csv != row.csv;
     }
-    if (random_faults) add_left_out_runs(cell, row);
     set_replay_command(nullptr);
+    return row;
+  }
+
+  SweepRow execute_run(std::uint64_t run) const {
+    SweepRow row = judge_run(run, {});
+    const std::uint64_t cell = runs_.cell(run);
+    if (!loaded_.has_random_faults(cell)) return row;
+    add_left_out_runs(cell, row);
+    if (has_objectives(loaded_.scenarios[cell]))
+      join_claims(row.claims, judge_run(run, {.is_as_written = true}).claims);
     return row;
   }
 
@@ -200,7 +241,8 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     if (has_returned_) return;
     start_times_.erase(row.without_histograms().run);
     // The sweep will end at this row at the latest, and all earlier runs are claimed.
-    if (part_.plan.fail_fast && row.without_histograms().verdict == Verdict::violated)
+    if (row.without_histograms().verdict == Verdict::violated &&
+        ends_sweep(row.without_histograms().code))
       stop_claiming_ = true;
     pending_rows_.emplace(row_number, std::move(row));
     while (!has_met_stop_condition() && pending_rows_.contains(part_.rows)) {

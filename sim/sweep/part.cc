@@ -80,6 +80,10 @@ std::optional<SweepPart> read_part(const std::string& text, const std::string& n
         (cell.starved > 0) != cell.first_starved.has_value() || cell.starved > cell.inconclusive) {
       return refuse("the counts of a cell do not match its examples");
     }
+    for (const ClaimTotal& claim : cell.claims) {
+      if (claim.worst != ClaimState::met && !claim.first_with_worst)
+        return refuse("a claim lacks its example");
+    }
     runs += Wide{cell.held} + cell.violated + cell.inconclusive;
     violated += cell.violated;
   }

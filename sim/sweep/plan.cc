@@ -8,7 +8,6 @@
 #include "sim/nemesis/random_faults.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/grid_table.h"
-#include "sim/run/metrics/bounds.h"
 #include "sim/run/work.h"
 #include "sim/scenario/notes.h"
 #include "sim/scenario/programs.h"
@@ -68,6 +67,12 @@ void add_notes_on_commands(const Scenario& scenario, const Profile& profile,
   }
 }
 
+// The defaults are as much as a run should take of a machine that runs several.
+std::uint64_t larger_limit(std::uint64_t given, std::uint64_t usual) {
+  constexpr std::uint64_t factor = 10;
+  return given >= usual ? given : std::min(given * factor, usual);
+}
+
 }  // namespace
 
 bool SweepPlan::has_random_faults() const {
@@ -85,8 +90,6 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
          "random faults need not end, so check.liveness heals a core in place of \"scheduled\"",
          "check.liveness"});
   }
-  if (profile && scenario.expect && !scenario.expect->bounds.empty())
-    cell.notes.push_back(bounds_need_own_faults());
   if (const std::optional<Note> note = profile ? no_dense_runs(scenario, *profile) : std::nullopt)
     cell.notes.push_back(*note);
   if (const std::optional<Note> note =
@@ -96,6 +99,8 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
     cell.notes.push_back(*note);
   if (profile) add_notes_on_commands(scenario, *profile, cell.notes);
   cell.has_own_faults = !scenario.faults.empty();
+  cell.larger_events = larger_limit(scenario.budget.events, BudgetSpec{}.events);
+  cell.larger_megabytes = larger_limit(scenario.budget.megabytes, BudgetSpec{}.megabytes);
   if (profile) cell.decided_line = decided_line_of(scenario);
   if (profile) cell.profile = to_json(*profile);
   cell.digest = to_hex(digest(identity_of(scenario) + cell.profile));
@@ -111,12 +116,17 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
   baseline_runs.emplace_back();
 }
 
-Scenario LoadedPlan::scenario(std::uint64_t cell, std::uint64_t seed) const {
+Scenario LoadedPlan::scenario(std::uint64_t cell, std::uint64_t seed, RunVariant variant) const {
   const auto index = static_cast<std::size_t>(cell);
-  if (profiles[index])
-    return with_random_faults(scenarios[index], *profiles[index], seed, baseline_runs[index]);
-  Scenario scenario = scenarios[index];
+  Scenario scenario =
+      profiles[index] && !variant.is_as_written
+          ? with_random_faults(scenarios[index], *profiles[index], seed, baseline_runs[index])
+          : scenarios[index];
   scenario.seed = seed;
+  if (variant.has_larger_budget) {
+    scenario.budget.events = plan.cells[index].larger_events;
+    scenario.budget.megabytes = plan.cells[index].larger_megabytes;
+  }
   return scenario;
 }
 
@@ -137,11 +147,24 @@ std::string replay_arguments(const SweepCell& cell, const std::string& consent_f
   return text + consent_flags;
 }
 
-std::string run_command(const SweepCell& cell, std::uint64_t seed,
+std::string run_command(const SweepCell& cell, std::uint64_t seed, RunVariant variant,
                         const std::string& consent_flags) {
+  SweepCell varied;
+  for (std::size_t i = 0; i + 1 < cell.arguments.size(); i += 2) {
+    if (variant.is_as_written && cell.arguments[i] == "--profile") continue;
+    varied.arguments.insert(varied.arguments.end(), {cell.arguments[i], cell.arguments[i + 1]});
+  }
+  const auto enlarge = [&](std::string_view key, std::uint64_t limit) {
+    varied.arguments.insert(varied.arguments.end(),
+                            {"--set", formatted("budget.{}={}", key, std::to_string(limit))});
+  };
+  if (variant.has_larger_budget) {
+    enlarge("events", cell.larger_events);
+    enlarge("megabytes", cell.larger_megabytes);
+  }
   const std::string file = cell.file.starts_with('-') ? "./" + cell.file : cell.file;
   return own_command("run") + shell_quoted(file) + " --seed " + std::to_string(seed) +
-         replay_arguments(cell, consent_flags);
+         replay_arguments(varied, consent_flags);
 }
 
 }  // namespace ballast

@@ -17,6 +17,14 @@
 
 namespace ballast {
 
+// Says how a run differs from the one that its cell and its seed stand for.
+struct RunVariant {
+  // The run has no random faults, because the scenario's bounds are meant for its own.
+  bool is_as_written = false;
+  bool has_larger_budget = false;  // A first attempt has spent the usual one.
+  BALLAST_DESCRIBE(RunVariant, is_as_written, has_larger_budget);
+};
+
 // A cell is one scenario file at one point of the grid. For example, two files with `--vary
 // network.loss=0,0.1,0.2` make six cells.
 struct SweepCell {
@@ -38,6 +46,9 @@ struct SweepCell {
   // suggests the line if no run has stated any. It is empty if the advice does not apply.
   std::string decided_line = {};
   bool has_own_faults = false;
+  // A run that has spent its budget gets these limits; see BudgetSpec.
+  std::uint64_t larger_events = 0;
+  std::uint64_t larger_megabytes = 0;
 
   static constexpr auto fields = Fields{field("file", &SweepCell::file).needed(),
                                         field("values", &SweepCell::values).needed(),
@@ -48,7 +59,9 @@ struct SweepCell {
                                         field("profile", &SweepCell::profile).needed(),
                                         field("notes", &SweepCell::notes),
                                         field("decided_line", &SweepCell::decided_line),
-                                        field("has_own_faults", &SweepCell::has_own_faults)};
+                                        field("has_own_faults", &SweepCell::has_own_faults),
+                                        field("larger_events", &SweepCell::larger_events),
+                                        field("larger_megabytes", &SweepCell::larger_megabytes)};
   friend bool operator==(const SweepCell&, const SweepCell&) = default;
 };
 
@@ -187,7 +200,7 @@ struct LoadedPlan {
     return profiles[static_cast<std::size_t>(cell)].has_value();
   }
   // Returns the scenario of one run, including its random faults.
-  Scenario scenario(std::uint64_t cell, std::uint64_t seed) const;
+  Scenario scenario(std::uint64_t cell, std::uint64_t seed, RunVariant variant = {}) const;
 };
 
 // Names a cell: "loss=5% count=3". The file comes first if SweepPlan::labels_name_files().
@@ -202,7 +215,7 @@ std::string cell_label(const SweepPlan& plan, const SweepCell& cell);
 std::string replay_arguments(const SweepCell& cell, const std::string& consent_flags = {});
 
 // Returns the command that repeats one run: "ballast run FILE --seed N", and replay_arguments().
-std::string run_command(const SweepCell& cell, std::uint64_t seed,
+std::string run_command(const SweepCell& cell, std::uint64_t seed, RunVariant variant = {},
                         const std::string& consent_flags = {});
 
 }  // namespace ballast

@@ -1,13 +1,22 @@
 // Judges a whole sweep from its totals.
 #pragma once
 
+#include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "sim/sweep/part.h"
 
 namespace ballast {
+
+// A claim of a sweep is met, broken or undecided.
+struct SweepClaim : Claim {
+  std::optional<std::size_t> cell = {};  // A claim on a whole file has that of its first cell.
+  std::optional<ExampleRun> example = {};
+  std::string command = {};  // This repeats the example, or the entry of the corpus.
+
+  bool passes() const { return exit_code_of(*this) == ExitCode::held; }
+};
 
 // A whole sweep, from one process or from merged parts. The SweepPart must outlive this object.
 class SweepResult {
@@ -20,56 +29,27 @@ class SweepResult {
   // Returns the totals of all cells together.
   const CellTotals& sum() const { return sum_; }
 
-  // The sweep is violated if any run is, or if a fixed failure of the corpus is back. Otherwise it
-  // is inconclusive if a cell is, if a corpus entry does not pass, or if it lacks runs or goals.
-  // This verdict ignores what the scenarios expect; see FileVerdict for that.
-  Verdict verdict() const;
-  // Returns the earliest run that makes its cell inconclusive; see
-  // CellTotals::inconclusive_example().
-  std::optional<ExampleRun> inconclusive_example() const;
+  // The entries of the corpus come first, then the cells, and then the demands on the whole sweep.
+  const std::vector<SweepClaim>& claims() const { return claims_; }
+  // The verdict ignores what the scenarios expect, and the exit code does not.
+  Verdict verdict() const { return verdict_of_all(claims_); }
+  ExitCode exit_code() const { return exit_code_of_all(claims_); }
+  Verdict verdict_of_cell(std::size_t cell) const { return cell_verdicts_[cell]; }
+
   // Counts the demanded coverage goals that no run with random faults reached. Cells with only
   // hand-written faults are not expected to reach every goal.
   std::size_t missed_goal_count() const;
-  // Missed goals are advice, unless the user has asked for them with --until-covered.
-  bool misses_required_goals() const { return plan().until_covered && missed_goal_count() > 0; }
-  // Returns a reason if a template's command was killed or skipped in each run in which it had its
-  // turn, or if no random fault has fired. Otherwise the text is empty.
-  std::string why_template_is_untested() const;
-  bool has_too_few_runs() const { return sum_.runs() < plan().min_runs; }
-
-  // Compares all cells of a file with the expectation: --expect violation, else the scenario's
-  // `expect`, else that every run holds.
-  enum class FileVerdict : std::uint8_t {
-    as_expected,
-    violated,           // A run has a violation that was not expected.
-    missed_bound,       // A run has missed a bound of `expect`.
-    held_unexpectedly,  // A violation was expected, but no run has one.
-    inconclusive
-  };
-  struct File {
-    std::string name;
-    FileVerdict verdict = FileVerdict::as_expected;
-  };
-  // Returns the files in the order of the command line.
-  const std::vector<File>& files() const { return files_; }
-  // Returns the verdict of the file to which the cell belongs.
-  FileVerdict verdict_of(const SweepCell& cell) const;
-  // Whether every file is as expected.
-  bool as_expected() const;
 
  private:
-  FileVerdict judge_file(std::string_view name) const;
+  void add_file(std::size_t first_cell, std::size_t end_cell);
+  std::vector<SweepClaim> claims_of_cell(std::size_t cell) const;
+  void add_demands_on_sweep();
+  std::string why_template_is_untested() const;
 
   const SweepPart& part_;
   CellTotals sum_;
-  std::vector<File> files_;
+  std::vector<SweepClaim> claims_;
+  std::vector<Verdict> cell_verdicts_;
 };
-
-// Whether every run of a cell has held, although its scenario expects to be inconclusive. Random
-// faults may well remove the reason for that, so only the scenario's own faults count.
-bool holds_unexpectedly(const SweepCell& cell, const CellTotals& totals);
-
-// Whether a corpus entry leaves the verdict of the sweep as it is.
-bool is_passing(CorpusResult result);
 
 }  // namespace ballast

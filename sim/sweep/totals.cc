@@ -70,7 +70,16 @@ ResultRow run_columns(const SweepPlan& plan, const SweepRow& row, const RunOutco
 }
 
 ExampleRun example_of(const SweepRow& row) {
-  return {row.run, row.seed, row.sentence, row.failure, row.code};
+  return {row.run, row.seed, row.sentence, row.failure, row.code, row.variant};
+}
+
+// Only the sweep's own random faults allow it to leave a run out.
+std::vector<Claim> claims_in_sweep(const RunOutcome& outcome, bool random_faults) {
+  std::vector<Claim> claims = outcome.claims;
+  for (Claim& each : claims) {
+    if (each.is_open() && !random_faults) each.state = ClaimState::undecided;
+  }
+  return claims;
 }
 
 }  // namespace
@@ -89,7 +98,8 @@ std::string run_columns_header(const SweepPlan& plan) {
 }
 
 SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
-                   const Scenario& scenario, const RunOutcome& outcome, bool random_faults) {
+                   const Scenario& scenario, const RunOutcome& outcome, bool random_faults,
+                   RunVariant variant) {
   SweepRow row;
   row.run = run;
   row.cell = cell;
@@ -106,10 +116,14 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   } else if (outcome.verdict == Verdict::inconclusive) {
     row.sentence = outcome.reasons.front().message;
     row.code = outcome.reasons.front().code;
-    row.starved = outcome.is_starved;
+    row.starved = random_faults && outcome.is_starved();
   }
+  row.variant = variant;
+  row.claims = totals_of(claims_in_sweep(outcome, random_faults), example_of(row));
   for (const CheckTally& check : outcome.checks) {
-    if (check.decided == 0 && check.why_undecided) row.undecided_checks.push_back(check);
+    if (check.decided == 0 && check.why_undecided &&
+        std::ranges::count(outcome.claims, check.property, &Claim::name) == 0)
+      row.undecided_checks.push_back(check);
   }
   row.events = outcome.counters.events;
   row.sim_ns = static_cast<std::uint64_t>(outcome.ended.ns);
@@ -125,9 +139,6 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
     ++row.fired_fault_count;
     add_faults(row.fired_faults, {std::string(name_of(each.fault.action)), 1});
   }
-  row.as_expected = outcome.expectation.as_expected;
-  if (!outcome.expectation.missed.empty())
-    row.missed_bound = outcome.expectation.missed.front().message;
   row.has_idle_faults = outcome.outages.idle_faults > 0;
   row.metrics.add(plan.metrics, outcome.metrics, run / plan.cells.size());
   row.failovers = outcome.service.failovers;
@@ -196,10 +207,13 @@ void CellTotals::add(const SweepRow& row) {
       keep_earliest(row.starved ? first_starved : first_inconclusive, example_of(row));
       break;
   }
-  as_expected += row.as_expected;
-  if (!row.missed_bound.empty()) {
+  add_claims(claims, row.claims);
+  const auto missed = std::ranges::find_if(row.claims, [](const ClaimTotal& each) {
+    return each.kind == ClaimKind::bound && each.worst == ClaimState::broken;
+  });
+  if (missed != row.claims.end()) {
     ++runs_missing_bound;
-    keep_earliest(first_missed_bound, ExampleRun{row.run, row.seed, row.missed_bound, {}});
+    keep_earliest(first_missed_bound, missed->first_with_worst);
   }
   events += row.events;
   sim_ns += row.sim_ns;
@@ -293,7 +307,7 @@ void CellTotals::add(const CellTotals& other) {
   violated += other.violated;
   inconclusive += other.inconclusive;
   starved += other.starved;
-  as_expected += other.as_expected;
+  add_claims(claims, other.claims);
   runs_missing_bound += other.runs_missing_bound;
   keep_earliest(first_missed_bound, other.first_missed_bound);
   events += other.events;

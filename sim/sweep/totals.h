@@ -11,6 +11,7 @@
 #include "sim/measure/latency.h"
 #include "sim/measure/over_runs.h"
 #include "sim/run/run.h"
+#include "sim/sweep/claim_totals.h"
 #include "sim/sweep/plan.h"
 
 namespace ballast {
@@ -38,13 +39,11 @@ struct SweepRow {
   std::string sentence;
   std::string code;      // This is the code of that violation or reason.
   std::string known_as;  // See Violation::known_as.
-  // Describes the first bound of `expect` that the run has missed, if there is one.
-  std::string missed_bound;
+  RunVariant variant;
+  std::vector<ClaimTotal> claims;
   // Holds the line of runs.csv from the column `seed` on, with its newline.
   std::string csv;
-  // Whether the run has the verdict that its scenario expects.
-  bool as_expected = true;
-  bool starved = false;  // The run did too little work for a verdict.
+  bool starved = false;  // Random faults have left the run too little work for a verdict.
   // Some runs are executed twice to check determinism. They have diverged if the two lines of
   // runs.csv differ.
   bool repeated = false;
@@ -69,32 +68,18 @@ struct SweepRow {
   std::optional<Duration> recovery;
   std::vector<GoalTally> goals;
   ProgramTallies tallies;
-  // These checks have decided nothing in this run, and give a reason.
+  // These checks are no claims, have decided nothing in this run, and give a reason.
   std::vector<CheckTally> undecided_checks;
   std::vector<Note> warnings;  // Programs and real servers report these two.
   std::vector<std::string> unused_files_and_patterns;
 };
 // `random_faults` says whether the nemesis generated the faults.
 SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
-                   const Scenario& scenario, const RunOutcome& outcome, bool random_faults);
+                   const Scenario& scenario, const RunOutcome& outcome, bool random_faults,
+                   RunVariant variant = {});
 
 // The first line of runs.csv, from `seed` on.
 std::string run_columns_header(const SweepPlan& plan);
-
-// The first run with some outcome, kept as an example.
-struct ExampleRun {
-  std::uint64_t run = 0;
-  std::uint64_t seed = 0;
-  std::string sentence;
-  std::string failure;  // A violated run has its failure_id() here.
-  // If the sentence describes a violation, or says why a run is inconclusive or a check is
-  // undecided, this is its code.
-  std::string code = {};
-  static constexpr auto fields =
-      Fields{field("run", &ExampleRun::run).needed(), field("seed", &ExampleRun::seed).needed(),
-             field("sentence", &ExampleRun::sentence).needed(),
-             field("failure", &ExampleRun::failure).needed(), field("code", &ExampleRun::code)};
-};
 
 // The totals of one coverage goal. It was reached `count` times in `runs` different runs. A run's
 // options may rule a goal out, so it counts as missed only if some run could have reached it.
@@ -130,14 +115,12 @@ struct UndecidedTotal {
 
 // The totals over the runs of one cell, or of several cells together.
 struct CellTotals {
-  // The first six members count runs. Each run is held, violated or inconclusive. `starved` is a
-  // part of `inconclusive`. `as_expected` counts the runs with the verdict that their scenario
-  // expects, and `runs_missing_bound` those that missed a bound of `expect`.
+  // The first five members count runs. Each run is held, violated or inconclusive. `starved` is a
+  // part of `inconclusive`, and `runs_missing_bound` counts those that missed a bound of `expect`.
   std::uint64_t held = 0;
   std::uint64_t violated = 0;
   std::uint64_t inconclusive = 0;
   std::uint64_t starved = 0;
-  std::uint64_t as_expected = 0;
   std::uint64_t runs_missing_bound = 0;
   std::uint64_t events = 0;
   std::uint64_t sim_ns = 0;
@@ -150,6 +133,7 @@ struct CellTotals {
   std::uint64_t dropped_messages = 0;
   std::uint64_t fired_fault_count = 0;
   std::vector<FaultCount> fired_faults;  // They are sorted by the name of the kind.
+  std::vector<ClaimTotal> claims;
   std::optional<ExampleRun> first_violated;
   std::optional<ExampleRun> first_missed_bound;
   std::optional<ExampleRun> first_inconclusive;  // It is never a starved run.
@@ -182,14 +166,6 @@ struct CellTotals {
                runs_ending_in_failover >
            0;
   }
-  // Returns the first run that makes this cell inconclusive, if there is one.
-  //
-  // A starved run did too little work for a verdict, which random faults cause now and then. So a
-  // cell with 99 held runs and a starved one holds, but a cell with only starved runs does not. A
-  // single run that is inconclusive for any other reason is enough.
-  const std::optional<ExampleRun>& inconclusive_example() const {
-    return first_inconclusive || conclusive_runs() > 0 ? first_inconclusive : first_starved;
-  }
   void add(const SweepRow& row);
   void add(const CellTotals& other);
 
@@ -198,7 +174,7 @@ struct CellTotals {
              field("violated", &CellTotals::violated).needed(),
              field("inconclusive", &CellTotals::inconclusive).needed(),
              field("starved", &CellTotals::starved).needed(),
-             field("as_expected", &CellTotals::as_expected).needed(),
+             field("claims", &CellTotals::claims).needed(),
              field("missed", &CellTotals::runs_missing_bound),
              field("first_missed", &CellTotals::first_missed_bound),
              field("events", &CellTotals::events).needed(),

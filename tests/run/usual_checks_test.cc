@@ -151,7 +151,9 @@ TEST_CASE("the history alone reveals a lost write, and raises no false alarm" *
     REQUIRE(outcome.verdict == Verdict::violated);
     CHECK(outcome.violations.front().property == Linearizable::name);
   }
-  CHECK(run_with("none").verdict == Verdict::held);
+  const RunOutcome correct = run_with("none");
+  CHECK(correct.violations.empty());
+  for (const Claim& each : correct.claims) CHECK(each.is_open() == (each.name == "conservation"));
 }
 
 TEST_CASE("the history alone reveals conflicting decisions" * needs({"balancing", "paxos"})) {

@@ -4,7 +4,7 @@
 
 #include "sim/run/cause.h"
 #include "sim/sweep/commands/sweep_output.h"
-#include "sim/sweep/results/cases.h"
+#include "sim/sweep/result.h"
 #include "sim/sweep/results/files.h"
 
 using namespace ballast;
@@ -121,7 +121,7 @@ TEST_CASE("an invalid part.json is refused") {
     CHECK_FALSE(read_part(text, "part", problems).has_value());
     CHECK_FALSE(problems.empty());
   };
-  refused("\"format\":4", "\"format\":3");
+  refused("\"format\":5", "\"format\":4");
   refused("\"index\":1", "\"index\":2");
   refused("\"1..40\"", "\"40..1\"");
   refused("[\"network.loss\"]", "[]");
@@ -141,21 +141,21 @@ TEST_CASE("an invalid part.json is refused") {
 TEST_CASE("a sweep has the verdict of its worst run, and is inconclusive with too few runs") {
   SweepPart part = empty_part();
   CHECK(SweepResult(part).verdict() == Verdict::inconclusive);
-  CHECK(exit_code(SweepResult(part)) == ExitCode::inconclusive);
+  CHECK(SweepResult(part).exit_code() == ExitCode::inconclusive);
   for (CellTotals& cell : part.totals.cells) cell.held = 10;
-  CHECK(exit_code(SweepResult(part)) == ExitCode::held);
+  CHECK(SweepResult(part).exit_code() == ExitCode::held);
   part.plan.min_runs = 31;
-  CHECK(exit_code(SweepResult(part)) == ExitCode::inconclusive);
+  CHECK(SweepResult(part).exit_code() == ExitCode::inconclusive);
   part.plan.min_runs = 1;
   part.corpus.push_back({"a.repro.json", "agreement", CorpusResult::missed, ""});
-  CHECK(exit_code(SweepResult(part)) == ExitCode::inconclusive);
+  CHECK(SweepResult(part).exit_code() == ExitCode::inconclusive);
   part.corpus[0].result = CorpusResult::regression;
-  CHECK(exit_code(SweepResult(part)) == ExitCode::violated);
+  CHECK(SweepResult(part).exit_code() == ExitCode::violated);
   CHECK(SweepResult(part).verdict() == Verdict::violated);
   part.totals.note_divergence({7, 3, "", ""});
-  CHECK(exit_code(SweepResult(part)) == ExitCode::diverged);
+  CHECK(SweepResult(part).exit_code() == ExitCode::diverged);
   part.ended = SweepEnd::interrupted;
-  CHECK(exit_code(SweepResult(part)) == ExitCode::interrupted);
+  CHECK(SweepResult(part).exit_code() == ExitCode::interrupted);
 }
 
 TEST_CASE("the summary for a job page stays below GitHub's size limit") {

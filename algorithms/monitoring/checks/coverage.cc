@@ -126,6 +126,7 @@ class CoverageMeter final : public Meter {
     const auto is_unseen = [](const Incident& each) {
       return each.fired.empty() && !each.is_undecided;
     };
+    if (truth_->withholds(out, {unseen_faults})) return;
     out.set(unseen_faults, static_cast<Wide>(std::ranges::count_if(incidents_, is_unseen)));
   }
 

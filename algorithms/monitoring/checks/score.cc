@@ -134,6 +134,9 @@ class AlertMeter final : public Meter {
     told_ = to.tracker<Announcements>();
   }
   void report(MetricValues& out, Time ended) override {
+    if (truth_->withholds(out, {time_to_alert, unalerted_crashes, page_count, false_alerts,
+                                indirect_alerts, duplicate_alerts}))
+      return;
     report_crashes(out, ended);
     std::uint64_t unfounded = 0, indirect = 0, duplicates = 0;
     for (const Announcements::Entry& told : told_->all) {

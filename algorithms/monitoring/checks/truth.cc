@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "algorithms/monitoring/config.h"
+
 namespace ballast::monitoring {
 
 namespace {
@@ -30,8 +32,26 @@ std::optional<FaultClass> class_of(const FaultPeriod& fault) {
 GroundTruth::GroundTruth(std::span<const Group> groups) {
   for (const Group& group : groups) {
     if (group.algorithm != "monitor" && group.algorithm != "pager") continue;
-    for (const NodeId node : group.nodes) alerting_.push_back(node);
+    for (const NodeId node : group.nodes) {
+      alerting_.push_back(node);
+      const auto* monitor = group.options<MonitorConfig>(node);
+      if (monitor == nullptr) continue;
+      for (const PlannedRule& rule : monitor->all_rules()) {
+        if (why_rule_is_left_out_.empty()) why_rule_is_left_out_ = monitor->obstacle(rule.expr);
+      }
+    }
   }
+}
+
+bool GroundTruth::withholds(MetricValues& out, std::initializer_list<MetricInfo> metrics) const {
+  if (why_rule_is_left_out_.empty()) return false;
+  for (const MetricInfo& each : metrics) {
+    out.set(each.name,
+            MetricValue{}.because("rule_unsupported",
+                                  "a monitor has left out a rule: " + why_rule_is_left_out_,
+                                  "rewrite or remove the rule that the note names"));
+  }
+  return true;
 }
 
 void GroundTruth::subscribe(Subscriptions& to) {

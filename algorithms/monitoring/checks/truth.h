@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "algorithms/monitoring/facts.h"
-#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/meter.h"
 
 namespace ballast::monitoring {
 
@@ -31,6 +31,10 @@ class GroundTruth final : public FactListener {
   // Whether the node's clock has always run within 10% of the true rate, without a jump.
   bool keeps_time(NodeId node) const;
 
+  // If a monitor has left out a rule that it cannot evaluate, nobody knows which alerts would have
+  // fired. This then sets these metrics as not observed, and returns true.
+  bool withholds(MetricValues& out, std::initializer_list<MetricInfo> metrics) const;
+
   void clock_changed(NodeId node, const ClockChange& change) override;
   void sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) override;
   void held_up(NodeId from, NodeId to, Time until) override { sent(from, to, until, std::nullopt); }
@@ -41,6 +45,7 @@ class GroundTruth final : public FactListener {
   std::vector<NodeId> wrong_clocks_;
   std::map<std::pair<NodeId, NodeId>, Time> late_until_;  // by link: its last late or lost message
   Duration slowest_;
+  std::string why_rule_is_left_out_;
 };
 
 // Nothing for a command, which is no fault that a monitor should report.

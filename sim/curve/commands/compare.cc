@@ -89,12 +89,12 @@ void warn_of_scenarios(const VariantGrid& grid, const std::vector<const VariantT
 
 // Warns of the first run that did not end as expected, and returns the worst exit code of the runs.
 // The variant is called `label` in the warning's data, and `name` in its sentence.
-ExitCode warn_of_runs(const Scenario& scenario, const std::string& label, const std::string& name,
-                      const SeedList& seeds, const VariantTotals& runs, Result& result) {
+ExitCode warn_of_runs(const std::string& label, const std::string& name, const SeedList& seeds,
+                      const VariantTotals& runs, Result& result) {
   ExitCode code = ExitCode::held;
   for (std::size_t s = 0; s < seeds.size(); ++s) {
     const RunVerdict& end = runs.verdicts[s];
-    const ExitCode of_run = exit_code(scenario.expect, end.verdict, end.as_expected);
+    const ExitCode of_run = end.exit_code;
     if (of_run == ExitCode::held) continue;
     if (std::exchange(code, worse(code, of_run)) != ExitCode::held) continue;
     const std::string why = end.why.empty() ? "the verdict is not the expected one" : end.why;
@@ -200,8 +200,8 @@ ExitCode compare_values(const ComparisonSetup& setup, const SeedList& seeds, boo
   warn_of_scenarios(setup.grid, totals, result);
   ExitCode code = ExitCode::held;
   for (std::size_t v = 0; v < variants.size(); ++v)
-    code = worse(code, warn_of_runs(variants[v], axis.values[v], value_in_sentence(axis, v), seeds,
-                                    *totals[v], result));
+    code = worse(
+        code, warn_of_runs(axis.values[v], value_in_sentence(axis, v), seeds, *totals[v], result));
   return code;
 }
 
@@ -256,8 +256,8 @@ ExitCode choose_setting(const ComparisonSetup& setup, const ChoiceQuestion& ques
     if (!runs.is_violated() && v != choice.chosen && v != choice.closest) continue;
     const std::vector<GridAxis>& axes = setup.grid.axes;
     const std::string name = axes.size() == 1 ? value_in_sentence(axes.front(), v) : labels[v];
-    const ExitCode of_runs = warn_of_runs(variants[v], labels[v], name,
-                                          setting.fresh ? choice.fresh_seeds : seeds, runs, result);
+    const ExitCode of_runs =
+        warn_of_runs(labels[v], name, setting.fresh ? choice.fresh_seeds : seeds, runs, result);
     if (runs.is_violated()) code = worse(code, of_runs);
   }
   return code;

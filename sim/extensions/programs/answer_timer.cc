@@ -15,8 +15,13 @@ std::optional<AnswerTimer::Expiry> AnswerTimer::poll() {
 
   if (Debugger::is_in_use()) return std::nullopt;
   const Activity activity = processes_.activity();
-  if (!first_cpu_time_) first_cpu_time_ = activity.cpu_time;
-  if (activity.cpu_time - *first_cpu_time_ >= timeout_) return Expiry::computed;
+  if (!first_) first_ = activity;
+  for (const auto& [thread, cpu_time] : activity.cpu_time_by_thread) {
+    if (cpu_time - first_->cpu_time_by_thread[thread] >= timeout_) return Expiry::computed;
+  }
+  constexpr std::int64_t timeouts_for_all_threads = 4;
+  if ((activity.cpu_time - first_->cpu_time) / timeouts_for_all_threads >= timeout_)
+    return Expiry::computed_together;
   if (!activity.is_awake) time_asleep_ += Duration{poll_milliseconds * std::int64_t{1'000'000}};
   if (time_asleep_ >= timeout_) return Expiry::slept;
   return std::nullopt;

@@ -14,10 +14,12 @@ namespace ballast::external {
 // minute.
 //
 // The timer covers all processes of the program's group, because a script may sleep while its child
-// computes. The program sleeps while all their threads do. The timer waits while gdb runs.
+// computes. One thread that computes for the timeout is taken to loop. All threads together may
+// take several times as long, and that accuses nobody. The program sleeps while all their threads
+// do. The timer waits while gdb runs.
 class AnswerTimer {
  public:
-  enum class Expiry : std::uint8_t { computed, slept };
+  enum class Expiry : std::uint8_t { computed, computed_together, slept };
 
   // The caller waits for at most this long between two calls of poll().
   static constexpr int poll_milliseconds = 50;
@@ -33,7 +35,7 @@ class AnswerTimer {
   Duration timeout_;
   ProcessGroup processes_;
   std::optional<std::uint64_t> last_sample_at_;  // This is a value of wall_milliseconds().
-  std::optional<Duration> first_cpu_time_;
+  std::optional<Activity> first_;
   Duration time_asleep_;
 };
 

@@ -35,6 +35,8 @@ class Channel {
   // Returns the assertions and events that the program has sent since the last call; see
   // sdk/messages.h.
   virtual std::vector<SdkMessage> take_sdk_messages() = 0;
+  // Whether the last answer tells of a death by SIGKILL that Ballast has not ordered.
+  virtual bool tells_of_kill() const { return false; }
   // Returns the present incarnation if the program has virtual time, and otherwise null.
   virtual HostedIncarnation* hosted() { return nullptr; }
   // Returns the real process of a program without virtual time.

@@ -114,6 +114,11 @@ bool read_pipe(int pipe, std::string& out) {
 ProgramError timeout_error(AnswerTimer::Expiry expiry, Duration timeout) {
   if (expiry == AnswerTimer::Expiry::slept)
     return {.rule = program_sleeps, .detail = " for " + to_text(timeout), .timed_out = true};
+  if (expiry == AnswerTimer::Expiry::computed_together) {
+    return {.rule = program_is_busy,
+            .detail = formatted(", but no single thread for {}", timeout),
+            .timed_out = true};
+  }
   return {.rule = {"no_answer", "the program has not answered"},
           .detail = " within " + to_text(timeout) + " of CPU time",
           .timed_out = true};
@@ -125,6 +130,8 @@ bool ProgramError::has_crashed() const {
   constexpr std::array signals{SIGABRT, SIGSEGV, SIGBUS, SIGILL, SIGFPE};
   return std::ranges::count(signals, exit_status - 128) > 0;
 }
+
+bool ProgramError::may_be_killed() const { return exit_status == 128 + SIGKILL; }
 
 bool ProgramError::has_segfaulted() const {
   return exit_status == 128 + SIGSEGV || exit_status == 128 + SIGBUS;
@@ -349,15 +356,15 @@ void Child::throw_if_ended() const {
                               : std::string(" by a signal (") + strsignal(status.si_status) + ")";
   const std::string words = last_words(taken_log_ + log_);
   const std::string ending = words.empty() ? how : formatted("{}: {}", how, words);
+  const bool was_killed = status.si_code != CLD_EXITED && status.si_status == SIGKILL;
   throw ProgramError{
       .rule = program_ended,
       .detail = ending + (words.empty() ? ", and wrote nothing to standard error" : ""),
-      .evidence = status.si_code != CLD_EXITED && status.si_status == SIGKILL
-                      ? "; if a replay differs, the machine may have run out of memory"
-                      : "",
+      .evidence = was_killed ? "; the machine may have run out of memory" : "",
       .quote = words.empty() && status.si_code != CLD_EXITED ? strsignal(status.si_status) : words,
       .ending = ending,
-      .exit_status = status.si_status + (status.si_code == CLD_EXITED ? 0 : 128)};
+      .exit_status = status.si_status + (status.si_code == CLD_EXITED ? 0 : 128),
+      .was_killed = was_killed};
 }
 
 }  // namespace ballast::external

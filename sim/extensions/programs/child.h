@@ -29,6 +29,8 @@ struct ProgramError {
   std::string ending = {};
   // For program_ended, this is the exit code or, as in a shell, 128 plus the number of the signal.
   int exit_status = 0;
+  // SIGKILL has ended it, as the kernel's does when the machine is out of memory.
+  bool was_killed = false;
 
   std::string text() const { return BrokenRule{rule, detail, evidence}.text(); }
   // Outside a run there is no violation, and the command ends with an error of this code.
@@ -37,11 +39,17 @@ struct ProgramError {
   bool has_crashed() const;
   // Whether it is that of a wild pointer, which no program causes on purpose.
   bool has_segfaulted() const;
+  // Whether it is that of SIGKILL, also as a shell passes it on.
+  bool may_be_killed() const;
   // Whether the exit status is one that SIGTERM should lead to.
   bool has_stopped_cleanly() const;
 };
 
 constexpr StepRule program_ended{"program_ended", "the program ended"};
+// This code is also a property, so that a scenario which expects an assertion does not pass by it.
+constexpr StepRule server_ended{"server_ended", "the server ended"};
+// Many threads or processes may need much CPU time together, and none of them loops.
+constexpr StepRule program_is_busy{"program_is_busy", "the program has computed without answering"};
 // The program may be waiting for something outside it that a busy machine holds up. So this rule
 // accuses nobody, and its run is inconclusive.
 constexpr StepRule program_sleeps{"program_sleeps", "the program has slept without answering"};

@@ -129,14 +129,15 @@ void Conversation::repeat(Channel& channel, std::string_view event, std::string_
     expect_same(event, to_json(traffic.orders), to_json(orders));
 }
 
-// Somebody may have stopped a correct program for a while, so a hang must happen twice.
+// Somebody may have stopped or killed a correct program, so a hang or a SIGKILL must happen twice.
 std::string_view Conversation::ask_patiently(std::string_view event,
                                              const std::optional<SocketInput>& input) {
   try {
     if (!channel_) channel_ = caught_up(program_.take());
-    return ask_channel(*channel_, event, input);
+    const std::string_view answer = ask_channel(*channel_, event, input);
+    if (!channel_->tells_of_kill() || is_too_long()) return answer;
   } catch (const ProgramError& error) {
-    if (!error.timed_out || is_too_long()) throw;
+    if (!(error.timed_out || error.may_be_killed()) || is_too_long()) throw;
   }
   channel_.reset();
   channel_ = caught_up(program_.start());

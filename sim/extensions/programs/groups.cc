@@ -2,10 +2,13 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <set>
 
 #include "sim/base/escape.h"
+#include "sim/extensions/programs/answer.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/commands/new.h"
+#include "sim/extensions/programs/commands/scenario_search.h"
 #include "sim/extensions/programs/consent.h"
 #include "sim/extensions/programs/conversation.h"
 #include "sim/extensions/programs/dialect.h"
@@ -337,7 +340,13 @@ class ExternalPrograms final : public Programs {
   std::string adopt(Value& recorded, const std::string& file,
                     const std::vector<Scenario>& swept) const override;
   bool fit_to_dialect(Scenario& scenario, Position checks, Reader& r) const override;
+  std::string scenario_file_of(const Value& recorded, const Value& entry,
+                               const std::string& file) const override;
   std::vector<std::string_view> properties() const override;
+  bool is_malformed_answer(std::string_view code) const override {
+    return code == "not_json" || code == "stray_output" || code == "two_answers" ||
+           code == external::wrong_effect.code;
+  }
   bool fit_to_template(Scenario& scenario, Position at, Reader& r) const override {
     return external::fit_to_template(scenario, at, r);
   }
@@ -546,8 +555,29 @@ std::vector<FieldInfo> ExternalPrograms::fields() const {
   return all;
 }
 
+std::string ExternalPrograms::scenario_file_of(const Value& recorded, const Value& entry,
+                                               const std::string& file) const {
+  std::set<std::string> recorded_files;
+  for (const Value& each : external::get(entry, "program_files").children)
+    recorded_files.insert(each.text.substr(0, each.text.rfind(' ')));
+  std::string directory;
+  for (const Value& group : external::get(recorded, "nodes").children) {
+    if (!has_program(group)) continue;
+    directory = directory_of(group, file);
+    const std::vector<std::string> words = external::words_of(command_of(group)->text);
+    for (const std::string& word : words) {
+      const bool is_in_path = &word == words.data() && word.find('/') == std::string::npos;
+      if (std::error_code ignored; !is_in_path &&
+                                   recorded_files.contains(fs::path(word).filename()) &&
+                                   !fs::exists(fs::path(directory) / word, ignored))
+        return {};
+    }
+  }
+  return external::find_scenario_named(external::get(recorded, "name").text, directory);
+}
+
 std::vector<std::string_view> ExternalPrograms::properties() const {
-  std::vector<std::string_view> names;
+  std::vector<std::string_view> names{external::server_ended.code};
   for (const external::Dialect* dialect : external::dialects())
     names.push_back(dialect->property());
   return names;

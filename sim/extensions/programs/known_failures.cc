@@ -13,16 +13,24 @@ constexpr std::string_view assertion_kind = "assertion: ";
 constexpr std::string_view exit_kind = "exit of ";
 constexpr std::string_view server_end_kind = "last words: ";
 
-// Times, ids and addresses become *. The line in "(at node.py:12)" does too, so that the entry
-// survives an edit of the file.
+// Times, ids and addresses become *. The line in "(at node.py:12)" stays, because it may be all
+// that tells two errors of a file apart.
 std::string with_wildcards_for_numbers(std::string_view words) {
-  static const Regex number(R"(\w*\d\w*(?:[-:./ ]\w*\d\w*)*)");
+  static const Regex number(R"((\(at [^ ()]+:\d+\))|\w*\d\w*(?:[-:./ ]\w*\d\w*)*)");
   std::string out;
   while (const auto found = number.search(words)) {
-    out.append(words.begin(), (*found)[0].begin()) += '*';
+    out.append(words.begin(), (*found)[0].begin()).append((*found)[1].empty() ? "*" : (*found)[1]);
     words = {(*found)[0].end(), words.end()};
   }
   return out.append(words);
+}
+
+// Words without a plain one, such as "E12", would become wildcards alone, which match any failure.
+FailureName with_last_words(const std::string& prefix, std::string_view words) {
+  static const Regex plain_word(R"(\b[A-Za-z]+\b)");
+  const std::string pattern = with_wildcards_for_numbers(words);
+  const std::string exact = prefix + std::string(words);
+  return {exact, plain_word.search(pattern) ? prefix + pattern : exact};
 }
 
 }  // namespace
@@ -34,9 +42,7 @@ FailureName FailureName::of_assertion(std::string_view message) {
 
 FailureName FailureName::of_exit(std::string_view command, std::string_view last_words) {
   const std::string name = std::string(exit_kind).append(command);
-  if (last_words.empty()) return {name, name};
-  return {formatted("{}: {}", name, last_words),
-          formatted("{}: {}", name, with_wildcards_for_numbers(last_words)), name};
+  return last_words.empty() ? FailureName{name, ""} : with_last_words(name + ": ", last_words);
 }
 
 FailureName FailureName::of_hang(std::string_view command) {
@@ -46,18 +52,12 @@ FailureName FailureName::of_hang(std::string_view command) {
 
 FailureName FailureName::of_server_end(std::string_view last_words) {
   const std::string kind(server_end_kind);
-  // Wildcards alone would match the end of any server.
-  static const Regex plain_word(R"(\b[A-Za-z]+\b)");
-  const std::string exact = kind + std::string(last_words);
-  return {exact,
-          plain_word.search(last_words) ? kind + with_wildcards_for_numbers(last_words) : exact};
+  return last_words.empty() ? FailureName{kind + "(none)", ""} : with_last_words(kind, last_words);
 }
 
 bool KnownFailures::set_aside(const FailureName& failure, ProgramTallies& tallies) const {
-  const auto found = std::ranges::find_if(entries, [&](const std::string& entry) {
-    return matches_wildcards(entry, failure.exact) ||
-           matches_wildcards(entry, failure.without_last_words);
-  });
+  const auto found = std::ranges::find_if(
+      entries, [&](const std::string& entry) { return matches_wildcards(entry, failure.exact); });
   if (found != entries.end()) tallies.add(KnownFailureTally{*found, 1});
   return found != entries.end();
 }

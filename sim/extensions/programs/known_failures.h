@@ -5,7 +5,8 @@
 //   exit of parallel_driver_put.py: TypeError: ...    a template's command, and its last words
 //   last words: panic: tocommit(28) is out of range   a server that has ended by itself
 //
-// In an entry, * stands for any text. An entry may leave out the last words of a command.
+// In an entry, * stands for any text. An entry sets aside only what it names, so that of a command
+// without last words matches only a silent failure.
 #pragma once
 
 #include <string>
@@ -21,12 +22,11 @@ struct FailureName {
   static FailureName of_assertion(std::string_view message);
   static FailureName of_exit(std::string_view command, std::string_view last_words);
   static FailureName of_server_end(std::string_view last_words);
-  // The command's name alone does not match this, because a hang is another bug than an exit code.
   static FailureName of_hang(std::string_view command);
 
   std::string exact;
-  std::string suggested_entry;          // This leaves out what differs from run to run.
-  std::string without_last_words = {};  // Only a command has this shorter name.
+  // This leaves out what differs from run to run. It is empty if it would match other failures too.
+  std::string suggested_entry;
 };
 
 struct KnownFailures {

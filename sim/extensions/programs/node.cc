@@ -204,12 +204,16 @@ class ProgramNode final : public Process, private ProgramView {
     }
     report.survived_gaps.insert(report_.survived_gaps.begin(), report_.survived_gaps.end());
     report.tallies.add(report_.tallies);
+    for (const std::string& line : {report_.unfinished_sdk_line, unfinished_sdk_line_}) {
+      if (report.unfinished_sdk_line.empty()) report.unfinished_sdk_line = line;
+    }
     std::ranges::move(file_losses(), std::back_inserter(report.file_losses));
     for (const auto* files : {&conversation_.read_files(), &settings_.program->files()})
       report.read_files.insert(files->begin(), files->end());
   }
 
   void crash(std::uint64_t durable) override {
+    if (!unfinished_sdk_line_.empty()) report_.unfinished_sdk_line = unfinished_sdk_line_;
     dropped_ = std::min(dropped_, durable);
     const bool is_rollback = !running_as_ && durable < journal_size();
     if (is_rollback) versions_on_disk_ = started_versions_;
@@ -492,15 +496,21 @@ class ProgramNode final : public Process, private ProgramView {
               .is_wrong_setting = true};
     }
     const bool is_wrong_setting = error.rule == changes_real_file || error.rule == not_covered ||
-                                  error.rule == program_sleeps || error.rule == scenario_is_wrong;
+                                  error.rule == program_sleeps || error.rule == program_is_busy ||
+                                  error.rule == scenario_is_wrong || error.was_killed;
     return {error.rule, error.detail, error.evidence, error.quote, is_wrong_setting};
   }
 
   // A program often ends right after a false assertion, which then says more than its end does.
   void finish_step(StepContext& context) {
     std::optional<BrokenRule>& broken = context.effects->broken_rule;
-    auto by_sdk =
-        apply_sdk_messages(conversation_.take_sdk_messages(), context, settings_, report_.tallies);
+    std::vector<SdkMessage> messages = conversation_.take_sdk_messages();
+    unfinished_sdk_line_.clear();
+    if (!messages.empty() && messages.back().is_unfinished) {
+      unfinished_sdk_line_ = excerpt(messages.back().text);
+      messages.pop_back();
+    }
+    auto by_sdk = apply_sdk_messages(messages, context, settings_, report_.tallies);
     if (by_sdk && !(broken && by_sdk->is_wrong_setting)) broken = std::move(by_sdk);
     failed_ = broken.has_value();
     if (failed_) conversation_.abandon();
@@ -650,13 +660,17 @@ class ProgramNode final : public Process, private ProgramView {
     const Value* ended = answer.find("ended");
     if (ended == nullptr) return note_joining();
     const std::string& words = get(answer, "last_words").text;
-    const FailureName failure = FailureName::of_server_end(words.empty() ? "(none)" : words);
+    const FailureName failure = FailureName::of_server_end(words);
+    // The last words before a wild pointer do not name it.
+    const bool is_crash = answer.find("segfault") != nullptr;
     if (answer.find("stopped") == nullptr && !accept_end_of_outsider(answer, context) &&
-        !server()->restart && !accept_giving_up(answer, context.monotonic) && !set_aside(failure)) {
-      context.effects->broken_rule = {.rule = {"server_ended", "the server ended"},
+        !server()->restart && !accept_giving_up(answer, context.monotonic) &&
+        (is_crash || !set_aside(failure))) {
+      context.effects->broken_rule = {.rule = server_ended,
                                       .detail = ended->text,
                                       .quote = words,
-                                      .known_as = failure.suggested_entry};
+                                      .known_as = is_crash ? "" : failure.suggested_entry,
+                                      .property = server_ended.code};
       return;
     }
     // The last writes leave in this step, and the next one ends the process.
@@ -689,6 +703,7 @@ class ProgramNode final : public Process, private ProgramView {
   SocketBridge sockets_;
   std::vector<LogLine> log_;  // of the last step
   ProgramReport report_;
+  std::string unfinished_sdk_line_;  // This incarnation may still end it.
   // Reports depend on the machine's files, so they must not count towards the cost of a run.
   std::uint64_t report_bytes_ = 0;
   std::vector<FileDamage> pending_damage_;  // The next start finds it.

@@ -23,10 +23,11 @@ std::vector<std::filesystem::path> numbered_folders(const std::filesystem::path&
   return folders;
 }
 
-// Reads the file `stat` of a process or a thread; proc(5) numbers its fields. The CPU time includes
-// that of the children which have ended. A process that is gone has no activity.
-Activity read_activity(const std::filesystem::path& folder) {
-  constexpr int first_field_after_state = 4, first_time_field = 14, last_time_field = 17;
+// Reads the file `stat` of a process or a thread; proc(5) numbers its fields. The CPU time may
+// include that of the children which have ended. A process that is gone has no activity.
+Activity read_activity(const std::filesystem::path& folder, bool with_children = true) {
+  constexpr int first_field_after_state = 4, first_time_field = 14;
+  const int last_time_field = with_children ? 17 : 15;
   std::string line;
   std::getline(std::ifstream(folder / "stat"), line, '\0');
   std::istringstream fields(line.substr(line.rfind(')') + 1));  // The name may contain anything.
@@ -59,8 +60,11 @@ Activity ProcessGroup::activity() const {
   Activity sum;
   for (const int process : members_of(*this)) {
     sum.cpu_time += read_activity(folder_of_process(process)).cpu_time;
-    for (const auto& thread : numbered_folders(folder_of_process(process) / "task"))
-      sum.is_awake = sum.is_awake || read_activity(thread).is_awake;
+    for (const auto& thread : numbered_folders(folder_of_process(process) / "task")) {
+      const Activity own = read_activity(thread, /*with_children=*/false);
+      sum.is_awake = sum.is_awake || own.is_awake;
+      sum.cpu_time_by_thread[std::atoi(thread.filename().c_str())] = own.cpu_time;
+    }
   }
   return sum;
 }

@@ -1,6 +1,7 @@
 // The real processes of a program: the one that the simulator has started, and its descendants.
 #pragma once
 
+#include <map>
 #include <vector>
 
 #include "sim/base/time.h"
@@ -12,6 +13,7 @@ struct Activity {
   Duration cpu_time;
   bool is_awake = false;  // Some thread runs, or waits for a CPU, a disk or a debugger.
   bool has_ended = false;
+  std::map<int, Duration> cpu_time_by_thread = {};  // Only a group has this.
 };
 
 struct ProcessGroup {

@@ -45,7 +45,7 @@ std::string repro_json(const Scenario& scenario, const RunOutcome& outcome,
 // The same form for the corpus: the failing schedule as it was, with the outcome that it has now.
 std::string fixed_repro_json(const Repro& failure);
 // Identifies a file that these functions wrote.
-constexpr std::string_view repro_begins = "{\n  \"format\": 1,\n  \"tool\": \"ballast ";
+constexpr std::string_view repro_begins = "{\n  \"format\": ";
 
 constexpr std::string_view usual_corpus = "tests/corpus";
 // The command that confirms the fix of the failure at `path`, and keeps it in the corpus.

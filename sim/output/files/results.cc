@@ -500,6 +500,11 @@ void write_trace(const TraceSink& trace, const ResultDirectory& directory,
   close_or_throw(file, directory.shown(name));
 }
 
+Claim broken_determinism() {
+  return {ClaimKind::determinism, "deterministic", ClaimState::broken,
+          Note("not_deterministic", "a second run has differed")};
+}
+
 }  // namespace
 
 std::string program_log_in(const std::string& folder) {
@@ -543,7 +548,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
       result.diverged =
           record(scenario, repeat, lacks_story).fingerprint != result.outcome.fingerprint;
   });
-  if (result.diverged) result.outcome.expectation.exit_code = ExitCode::diverged;
+  if (result.diverged) result.outcome.claims.push_back(broken_determinism());
   const Recording& last = exceeds_cap && is_recorded_fully ? repeat : recording;
   const TraceSink& kept = last.trace();
   if (with_history) {

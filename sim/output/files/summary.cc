@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "sim/base/escape.h"
+#include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/base/wide.h"
 #include "sim/measure/latency.h"
@@ -108,9 +109,9 @@ void write_metrics(JsonWriter& w, const Scenario& scenario, const RunOutcome& ou
 // Returns what the headline adds to its first word, so that it agrees with the exit code.
 std::string expectation(const Scenario& scenario, const RunOutcome& outcome) {
   const Expectation& expected = outcome.expectation;
-  if (expected.exit_code == ExitCode::diverged) return ", NOT DETERMINISTIC";
-  if (!expected.verdict || expected.exit_code == ExitCode::interrupted) return {};
-  if (expected.exit_code == ExitCode::too_slow && expected.as_expected)
+  if (outcome.exit_code() == ExitCode::diverged) return ", NOT DETERMINISTIC";
+  if (!expected.verdict || outcome.exit_code() == ExitCode::interrupted) return {};
+  if (outcome.exit_code() == ExitCode::too_slow && expected.as_expected)
     return formatted(", NOT AS EXPECTED: {} missed", counted(expected.missed.size(), "bound"));
   if (expected.as_expected) {
     const bool skips_bounds =
@@ -201,7 +202,7 @@ void write_goals_and_checks(JsonWriter& w, const RunOutcome& outcome) {
 }  // namespace
 
 bool leads_with_missed_bound(const RunOutcome& outcome) {
-  return outcome.expectation.exit_code == ExitCode::too_slow && outcome.violations.empty();
+  return outcome.exit_code() == ExitCode::too_slow && outcome.violations.empty();
 }
 
 std::string run_headline(const Scenario& scenario, const RunOutcome& outcome) {
@@ -219,6 +220,15 @@ std::string run_headline(const Scenario& scenario, const RunOutcome& outcome) {
   }
   const bool are_all_idle =
       outcome.outages.idle_faults > 0 && outcome.outages.idle_faults == outcome.faults.size();
+  // "Safe" must not be the first thing that one reads of a service that has mostly failed.
+  const Requests& requests = outcome.metrics.requests;
+  if (outcome.verdict == Verdict::held && 2 * requests.failed.count() > requests.count()) {
+    const std::string lead = formatted("{} of the requests failed",
+                                       share_text(requests.failed.count(), requests.count()));
+    const std::optional<Note>& impact = outcome.outages.impact;
+    return formatted("{}{}: {}", word, expectation(scenario, outcome),
+                     joined({lead, impact ? impact->message : "", failures}, "; "));
+  }
   const std::string reservation =
       outcome.verdict == Verdict::inconclusive ? outcome.reasons.front().message
       : outcome.outages.impact                 ? "safe, but " + outcome.outages.impact->message
@@ -272,14 +282,14 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   w.begin_object().member("format", present_formats.run).member("tool", tool_version());
   w.member("scenario", std::string_view(scenario.name)).member("seed", scenario.seed);
   w.member("verdict", name_of(outcome.verdict));
-  w.member("exit_code", static_cast<std::uint64_t>(outcome.expectation.exit_code));
+  w.member("exit_code", static_cast<std::uint64_t>(outcome.exit_code()));
   w.member("headline", run_headline(scenario, outcome));
   if (outcome.outages.impact) write_json(w.key("impact"), outcome.outages.impact);
   if (outcome.service.ends_in_outage) write_json(w.key("final_outage"), outcome.outages.impact);
   w.key("expected");
   outcome.expectation.verdict ? w.value(name_of(*outcome.expectation.verdict)) : w.null();
   w.member("as_expected",
-           outcome.expectation.as_expected && outcome.expectation.exit_code != ExitCode::too_slow);
+           outcome.expectation.as_expected && outcome.exit_code() != ExitCode::too_slow);
   if (!outcome.expectation.missed.empty()) write_json(w.key("missed"), outcome.expectation.missed);
   w.member("fingerprint", std::string_view(to_hex(outcome.fingerprint)));
   write_program_identity(w, scenario, outcome);

@@ -1,4 +1,4 @@
-// Says why a step of a node has failed. The run then ends with a violation of "assertion".
+// Says why a step of a node has failed. The run then ends with a violation.
 #pragma once
 
 #include <string>
@@ -16,6 +16,8 @@ struct StepRule {
   friend bool operator==(const StepRule& a, const StepRule& b) { return a.code == b.code; }
 };
 
+inline constexpr std::string_view assertion_property = "assertion";
+
 struct BrokenRule {
   StepRule rule;
   // The detail continues the rule's sentence, as in ", but threw std::out_of_range".
@@ -32,6 +34,7 @@ struct BrokenRule {
   // still published.
   std::string promise = {};
   std::string known_as = {};  // See Violation::known_as.
+  std::string_view property = assertion_property;
 
   std::string text() const { return std::string(rule.sentence) + detail + evidence; }
 };

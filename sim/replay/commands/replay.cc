@@ -110,11 +110,16 @@ std::string keep_fixed(const Repro& failure, const std::string& corpus,
   return file;
 }
 
+// A fix is judged as a sweep judges the entry that it would keep.
+Claim claim_of_fix(const FixTrial& trial, const std::string& file) {
+  return CorpusCase{file, {}, trial.result, {}}.claim();
+}
+
 Result fix_result(const FixTrial& trial, const Repro& failure, const std::string& file,
                   const Arguments& arguments) {
   const std::string property = visible(failure.property);
   const bool fixed = trial.result == CorpusResult::held;
-  const Verdict verdict = fixed ? Verdict::held : trial.outcome.verdict;
+  const Verdict verdict = verdict_of(claim_of_fix(trial, file));
   const std::uint64_t seed = trial.scenario.seed;
   Result result{.title = trial.scenario.name,
                 .verdict = verdict,
@@ -295,7 +300,7 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
   } else if (!corpus.empty()) {
     result.next.push_back({"kept", "nothing: only a fixed failure becomes a test"});
   }
-  return show_result(result, arguments, exit_code(*result.verdict));
+  return show_result(result, arguments, exit_code_of(claim_of_fix(trial, path)));
 }
 
 // `teller` has watched the run, or is null.

@@ -162,7 +162,7 @@ ExitCode execute_run(const Arguments& arguments) {
     complain(programs().why_not_deterministic(scenario));
   }
   if (is_interrupted()) return ExitCode::interrupted;
-  return recorded.outcome.expectation.exit_code;
+  return recorded.outcome.exit_code();
 }
 
 }  // namespace

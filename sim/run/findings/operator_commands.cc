@@ -29,6 +29,11 @@ std::string default_reason(Outcome outcome) {
   return outcome == Outcome::overloaded ? "it is overloaded" : "it gave no reason";
 }
 
+CommandResult without_effect(std::string_view answerer) {
+  return {CommandOutcome::no_effect,
+          formatted("{} accepted it, but the group shows no effect", answerer)};
+}
+
 }  // namespace
 
 bool OperatorCommands::is_wanted() const {
@@ -159,8 +164,7 @@ CommandResult OperatorCommands::result_of(const Fault& fault) const {
     return {CommandOutcome::refused, formatted("{} refused it: {}", answerer, reason)};
   if (const std::optional<Time> at = time_of_effect(fault, answer))
     return {CommandOutcome::took_effect, {}, at};
-  if (outcome == Outcome::ok)
-    return {CommandOutcome::no_effect, answerer + " accepted it, but the group shows no effect"};
+  if (outcome == Outcome::ok) return without_effect(answerer);
   if (answer == nullptr)
     return {CommandOutcome::unknown, "it got no answer, and nothing shows that it was carried out"};
   return {CommandOutcome::unknown, formatted("{} left its outcome open: {}", answerer, reason)};
@@ -207,28 +211,64 @@ std::vector<Note> OperatorCommands::findings() const {
   return notes;
 }
 
-Report OperatorCommands::end_duration() {
-  Report report;
-  if (!is_wanted()) return report;
+void OperatorCommands::end_duration() {
+  if (!is_wanted()) return;
+  is_cut_short_ = run_.status.is_cut_short;
   const std::vector<FaultRecord>& history = run_.injector.history();
   for (std::size_t i = 0; i < history.size(); ++i) {
-    if (!history[i].fired || !history[i].fault.action.is<Administer>()) continue;
-    results_[i] = result_of(history[i].fault);
-    if (results_[i].took_effect_at) effective_entries_.insert(history[i].schedule_index);
+    if (history[i].fired && history[i].fault.action.is<Administer>())
+      results_[i] = result_of(history[i].fault);
   }
-  if (run_.is_recorded()) report.findings = findings();
-  if (!run_.observer.violations().empty()) return report;
-  std::set<std::size_t> reported_entries;
+}
+
+Claim OperatorCommands::claim_of(std::size_t entry) const {
+  const Fault& fault = run_.scenario.faults[entry];
+  Claim claim{ClaimKind::command,
+              formatted("{} of faults.{}", name_of(fault.action.get<Administer>().command), entry),
+              ClaimState::met};
+  if (effective_entries_.contains(entry)) return claim;
+  const std::vector<FaultRecord>& history = run_.injector.history();
+  const auto first = std::ranges::find_if(
+      results_, [&](const auto& each) { return history[each.first].schedule_index == entry; });
+  if (first == results_.end()) {
+    claim.why = Note("command_not_sent", formatted("the command {} was never sent", claim.name));
+  } else {
+    claim.why = note_on(history[first->first].fault, first->second);
+    claim.why->message =
+        formatted("the {}; if that is intended, add \"optional\": true", claim.why->message);
+  }
+  // Random faults may keep a command from being sent or accepted. An accepted one is owed.
+  const bool is_owed =
+      run_.demands.stands_alone || is_cut_short_ ||
+      (first != results_.end() && first->second.outcome == CommandOutcome::no_effect);
+  // A fault that never fires has a reason of its own; see work.cc.
+  const bool has_other_reason =
+      !run_.observer.violations().empty() || (first == results_.end() && !is_cut_short_);
+  claim.state = has_other_reason ? ClaimState::idle
+                : is_owed        ? ClaimState::undecided
+                                 : ClaimState::starved;
+  return claim;
+}
+
+// The check knows more at the end of the run than at the end of the duration, and its word counts.
+Report OperatorCommands::end_run() {
+  for (auto& [index, result] : results_) {
+    const StatedAnswer* answer = decisive_answer(run_.injector.history()[index].fault);
+    if (answer == nullptr || !result.took_effect_at) continue;
+    for (const CommandJudge* check : run_.observer.checks().all_of<CommandJudge>()) {
+      if (check->lacks_effect(*answer)) result = without_effect(run_.world.name(answer->by));
+    }
+  }
+  effective_entries_.clear();
   for (const auto& [index, result] : results_) {
-    if (!is_required(history[index]) ||
-        !reported_entries.insert(history[index].schedule_index).second)
-      continue;
-    Note reason = note_on(history[index].fault, result);
-    reason.message =
-        formatted("the {}; if that is intended, add \"optional\": true", reason.message);
-    // Random faults may keep a command from taking effect in one run, but not in all.
-    run_.demands.stands_alone ? report.reasons.push_back(std::move(reason))
-                              : report.mark_too_little_work(std::move(reason));
+    if (result.took_effect_at)
+      effective_entries_.insert(run_.injector.history()[index].schedule_index);
+  }
+  Report report;
+  if (run_.is_recorded()) report.findings = findings();
+  for (std::size_t entry = 0; entry < run_.scenario.faults.size(); ++entry) {
+    const Fault& fault = run_.scenario.faults[entry];
+    if (fault.action.is<Administer>() && !fault.optional) report.claims.push_back(claim_of(entry));
   }
   return report;
 }

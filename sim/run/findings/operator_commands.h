@@ -23,7 +23,9 @@ class OperatorCommands final : public EventListener {
   void on_crash(NodeId node) override;
 
   // Judges the commands so far. Call this once, before the liveness check heals any node.
-  Report end_duration();
+  void end_duration();
+  // Returns a claim for each command of the scenario that is not optional. REQUIRES the checks.
+  Report end_run();
   // Adds the results to the records of FaultInjector::history(). Of a repeated command only one
   // firing must take effect, so the others become optional, and a replay then has the same verdict.
   void annotate(std::vector<FaultRecord>& faults) const;
@@ -48,6 +50,7 @@ class OperatorCommands final : public EventListener {
   bool is_required(const FaultRecord& firing) const;
   Note note_on(const Fault& fault, const CommandResult& result) const;
   std::vector<Note> findings() const;
+  Claim claim_of(std::size_t entry) const;
 
   const RunView run_;
   std::vector<StatedAnswer> answers_;
@@ -55,6 +58,7 @@ class OperatorCommands final : public EventListener {
   std::vector<CommittedMemberships> memberships_{run_.scenario.groups.size() + 1};
   std::map<std::size_t, CommandResult> results_;  // The keys index FaultInjector::history().
   std::set<std::size_t> effective_entries_;       // These index the scenario's faults.
+  bool is_cut_short_ = false;                     // The run did not last for its whole duration.
 };
 
 }  // namespace ballast

@@ -29,11 +29,15 @@ Report PlannedRestarts::report_unfinished_stop() const {
     for (const NodeId node : nodes_of(fault.action.get<GracefulStop>().nodes)) {
       if (!run_.world.machine(node).is_stopping()) continue;
       const bool has_bounds = run_.scenario.expect && !run_.scenario.expect->bounds.empty();
-      (has_bounds && run_.demands.judges_objectives ? report.reasons : report.notes)
-          .push_back({"stop_unfinished",
+      const Note note("stop_unfinished",
                       formatted("{} had not ended after the stop at {} when the run did; raise "
                                 "the duration, or lower the grace",
-                                run_.world.name(node), fault.at)});
+                                run_.world.name(node), fault.at));
+      if (has_bounds && run_.demands.judges_objectives) {
+        report.cannot_judge_run(note);
+      } else {
+        report.notes.push_back(note);
+      }
       return report;
     }
   }
@@ -115,7 +119,7 @@ Report PlannedRestarts::report() const {
   note.with("remaining", std::uint64_t{unfinished->remaining.size()}).with("awaited", awaited.code);
   // The end of the run always cuts off a recurring fault, and random faults may hold a node down.
   const bool is_expected = !has_entry_never_completed || !run_.demands.stands_alone;
-  (is_expected ? report.notes : report.reasons).push_back(std::move(note));
+  is_expected ? report.notes.push_back(note) : report.cannot_judge_run(note);
   return report;
 }
 

@@ -34,6 +34,8 @@ ProgramRemarks program_remarks(const RunView& run) {
     for (const auto& [words, is_used] : report.is_used) {
       if (!is_used) remarks.unused.push_back(words + " of " + path);
     }
+    if (remarks.unfinished_sdk_line.empty())
+      remarks.unfinished_sdk_line = report.unfinished_sdk_line;
     files.merge(report.read_files);
     files.merge(report.executed);
     remarks.tallies.add(report.tallies);

@@ -44,7 +44,7 @@ class BackgroundWorkWait {
     update_remaining_work();
     if (unfinished_duties_.empty()) return;
     if (const std::optional<Note> why = excuse())
-      return give_up(NoteCode::received(why->code), why->message);
+      return give_up(NoteCode::received(why->code), why->message, ClaimState::idle);
     const Duration backoff = run_.world.tcp().resumes_at(core_.nodes) - run_.world.now();
     if (backoff > Duration{} && !wait_for_duties(backoff)) return;
     for (int i = 0; i < duty_command_attempts; ++i) {
@@ -73,12 +73,15 @@ class BackgroundWorkWait {
       if (readmit_needed_nodes(core_, fault_tolerances_) ||
           !has_quorums(core_, run_.world, run_.observer.voters()))
         return give_up("voters_lost",
-                       "the healed nodes have lost their quorum through a change of membership");
+                       "the healed nodes have lost their quorum through a change of membership",
+                       ClaimState::exempt);
       for (const UnfinishedDuty& each : unfinished_duties_) {
         if (each.remaining_work.amount >= each.amount_before_wait) return report_violation(each);
       }
     }
   }
+
+  const std::optional<Excuse>& why_unfinished() const { return excuse_; }
 
  private:
   struct UnfinishedDuty {
@@ -150,8 +153,12 @@ class BackgroundWorkWait {
     return false;
   }
 
-  void give_up(NoteCode code, const std::string& why) const {
+  void give_up(NoteCode code, const std::string& why, ClaimState state = ClaimState::undecided) {
     for (const UnfinishedDuty& each : unfinished_duties_) each.duty->undecided(code, why);
+    if (unfinished_duties_.empty() || state == ClaimState::idle) return;
+    const Sentence& owed = unfinished_duties_.front().remaining_work.sentence;
+    excuse_ = {state,
+               Note(code, formatted("{}, but {}", owed.brief(run_.scenario.node_names()), why))};
   }
 
   void report_violation(const UnfinishedDuty& unfinished) const {
@@ -170,13 +177,16 @@ class BackgroundWorkWait {
   const WaitCost wait_cost_{run_.world};
   Healing healing_;
   std::vector<UnfinishedDuty> unfinished_duties_;
+  std::optional<Excuse> excuse_;
 };
 
 }  // namespace
 
-void await_duties(const RunView& run, RunExtension& extension, Core core,
-                  const std::vector<FaultTolerance*>& fault_tolerances) {
-  BackgroundWorkWait(run, extension, std::move(core), fault_tolerances).run();
+std::optional<Excuse> await_duties(const RunView& run, RunExtension& extension, Core core,
+                                   const std::vector<FaultTolerance*>& fault_tolerances) {
+  BackgroundWorkWait wait(run, extension, std::move(core), fault_tolerances);
+  wait.run();
+  return wait.why_unfinished();
 }
 
 }  // namespace ballast

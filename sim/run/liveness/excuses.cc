@@ -86,36 +86,10 @@ std::string voters_unknown(const MissedDeadline& missed) {
   return {};
 }
 
-// A server may keep some nodes as learners, as Vault does at first, or drop dead ones by itself.
-std::string servers_quorum_guessed(const MissedDeadline& missed) {
-  for (std::size_t g = 0; g < missed.run.scenario.groups.size(); ++g) {
-    const NodeGroup& group = missed.run.scenario.groups[g];
-    const Voters& voters = missed.run.observer.voters()[g];
-    if (!group.traits().black_box || voters.are_stated() ||
-        std::ranges::includes(missed.core->nodes, voters.members()))
-      continue;
-    return "a majority of " + in_quotes(group.name) +
-           R"( stalled, but it may be no quorum; add "voters": "all" to the group )"
-           "if all its nodes always vote, or else the pattern of the voters in its log";
-  }
-  return {};
-}
-
+// The check has healed all nodes that can start.
 std::string quorum_guessed(const MissedDeadline& missed) {
-  for (std::size_t g = 0; g < missed.run.scenario.groups.size() && !missed.is_all_healed; ++g) {
-    const NodeGroup& group = missed.run.scenario.groups[g];
-    if (!group.takes_commands() || group.traits().states_voters || group.traits().black_box ||
-        missed.run.observer.voters()[g].are_stated())
-      continue;
-    return in_quotes(group.name) +
-           " takes an operator's commands but states no voters, so the majority that stalled may "
-           "be no quorum; state them at each start, as in " +
-           (group.program ? R"({"do": "observe", "fact": {"reconfigured": )"
-                            R"({"index": 0, "voters": 7, "outgoing": 0, "learners": 0}}})"
-                          : "step.observe(Reconfigured{{}, 7})") +
-           " for n1, n2 and n3";
-  }
-  return {};
+  if (!is_quorum_guessed(missed.run, *missed.core)) return {};
+  return "a node with a damaged disk cannot start, and its group does not state its voters";
 }
 
 std::string no_path(const MissedDeadline& missed) {
@@ -207,7 +181,8 @@ std::string unlucky_requests(const MissedDeadline& missed) {
 struct ExcuseRule {
   NoteCode code;
   std::string (*why)(const MissedDeadline&);
-  Excuse::Scope scope;
+  ClaimState state;
+  bool spares_optional_check = false;
   bool needs_no_core = false;
 };
 
@@ -215,24 +190,30 @@ struct ExcuseRule {
 // The last three are expensive, because they simulate a copy of the run.
 constexpr ExcuseRule excuse_rules[] = {
     // The clients must have asked.
-    {"nothing_asked", nothing_asked, Excuse::Scope::run_unless_optional},
-    {"too_little_asked", too_little_asked, Excuse::Scope::run_unless_optional},
-    {"clients_idle", clients_idle, Excuse::Scope::run_unless_optional},
+    {"nothing_asked", nothing_asked, ClaimState::starved, /*spares_optional_check=*/true},
+    {"too_little_asked", too_little_asked, ClaimState::undecided, /*spares_optional_check=*/true},
+    {"clients_idle", clients_idle, ClaimState::starved, /*spares_optional_check=*/true},
     // The healed nodes must be a connected quorum that is allowed to serve.
-    {"server_disabled", server_disabled, Excuse::Scope::run},
-    {"voters_unknown", voters_unknown, Excuse::Scope::run, /*needs_no_core=*/true},
-    {"voters_lost", voters_lost, Excuse::Scope::run},
-    {"quorum_guessed", servers_quorum_guessed, Excuse::Scope::sweep},
-    {"quorum_guessed", quorum_guessed, Excuse::Scope::run, /*needs_no_core=*/true},
-    {"no_path", no_path, Excuse::Scope::run},
+    {"server_disabled", server_disabled, ClaimState::exempt},
+    {.code = "voters_unknown",
+     .why = voters_unknown,
+     .state = ClaimState::exempt,
+     .needs_no_core = true},
+    {"voters_lost", voters_lost, ClaimState::exempt},
+    {"quorum_guessed", quorum_guessed, ClaimState::exempt},
+    {"no_path", no_path, ClaimState::exempt},
     // The nodes must not be overloaded, fetching a snapshot, or out of connections.
-    {"recording_overloads", recording_overloads, Excuse::Scope::run_unless_optional},
-    {"still_downloading", still_downloading, Excuse::Scope::sweep},
-    {"resource_overloaded", resource_overloaded, Excuse::Scope::sweep},
-    {"proxy_connections_held", proxy_connections_held, Excuse::Scope::run, /*needs_no_core=*/true},
+    {"recording_overloads", recording_overloads, ClaimState::exempt,
+     /*spares_optional_check=*/true},
+    {"still_downloading", still_downloading, ClaimState::undecided},
+    {"resource_overloaded", resource_overloaded, ClaimState::undecided},
+    {.code = "proxy_connections_held",
+     .why = proxy_connections_held,
+     .state = ClaimState::undecided,
+     .needs_no_core = true},
     // Other random choices must not end the stall.
-    {"unlucky_timeouts", unlucky_timeouts, Excuse::Scope::sweep},
-    {"unlucky_requests", unlucky_requests, Excuse::Scope::run_unless_optional}};
+    {"unlucky_timeouts", unlucky_timeouts, ClaimState::undecided},
+    {"unlucky_requests", unlucky_requests, ClaimState::undecided, /*spares_optional_check=*/true}};
 
 }  // namespace
 
@@ -240,9 +221,22 @@ std::optional<Excuse> find_excuse(const MissedDeadline& missed) {
   for (const ExcuseRule& rule : excuse_rules) {
     if (missed.core == nullptr && !rule.needs_no_core) continue;
     if (std::string why = rule.why(missed); !why.empty())
-      return Excuse{rule.scope, Note(rule.code, std::move(why))};
+      return Excuse{rule.state, Note(rule.code, std::move(why)), rule.spares_optional_check};
   }
   return std::nullopt;
+}
+
+bool is_quorum_guessed(const RunView& run, const Core& core) {
+  for (std::size_t g = 0; g < run.scenario.groups.size(); ++g) {
+    const NodeGroup& group = run.scenario.groups[g];
+    const Voters& voters = run.observer.voters()[g];
+    const bool may_have_other_voters =
+        group.traits().black_box || (group.takes_commands() && !group.traits().states_voters);
+    if (may_have_other_voters && !voters.are_stated() &&
+        !std::ranges::includes(core.nodes, voters.members()))
+      return true;
+  }
+  return false;
 }
 
 bool has_unknown_voters(const RunView& run) {

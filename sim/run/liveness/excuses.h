@@ -36,19 +36,21 @@ struct MissedDeadline {
 };
 
 struct Excuse {
-  // What becomes inconclusive. If only the run does, the other runs of a sweep decide its verdict.
-  enum class Scope : std::uint8_t {
-    run_unless_optional,  // With Liveness::optional, even the run can hold.
-    run,
-    sweep  // The stall may hide a bug, so other runs cannot make up for this one.
-  };
-  Scope scope;
+  // The claim is starved if nothing was owed, and exempt if the plan of the run shows the reason.
+  // How the nodes have behaved can only leave it undecided.
+  ClaimState state = ClaimState::undecided;
   Note why;
+  // The reason follows from a workload that ends, so with Liveness::optional the run can hold.
+  bool spares_optional_check = false;
 };
 
 // Returns the first reason why the missed deadline may not be the nodes' fault. If there is none,
 // the caller reports a violation.
 std::optional<Excuse> find_excuse(const MissedDeadline& missed);
+
+// Whether a group that does not state its voters has members outside the core. A server may keep
+// some nodes as learners, as Vault does at first, so the healed majority may be no quorum.
+bool is_quorum_guessed(const RunView& run, const Core& core);
 
 // Whether an admin command may have changed the set of voters, although no node has reported a
 // change to the checks. It is false if the algorithm has a FaultTolerance, which tracks by itself

@@ -3,6 +3,7 @@
 #include "sim/base/text.h"
 #include "sim/run/liveness/core.h"
 #include "sim/run/liveness/excuses.h"
+#include "sim/run/liveness/fault_model.h"
 #include "sim/run/liveness/liveness.h"
 #include "sim/run/liveness/request_classes.h"
 
@@ -32,6 +33,7 @@ std::uint64_t answered_without_faults(const RunView& original, Time from, Time t
   baseline.faults.clear();
   baseline.check = {};
   baseline.statistics.reset();
+  baseline.budget.duration_events.reset();
   baseline.duration = to - Time{};
   AnswerCounter answers(from);
   run(baseline, original.demands.for_measuring(), {.recorder = &answers});
@@ -84,9 +86,11 @@ class HealAllLiveness final : public RunCheck, public OperationListener {
   // Heals everything, waits for one period, and counts the answers in a second period.
   void extend(RunExtension& extension) override {
     const Scenario& scenario = run_.scenario;
+    if (const auto why = fault_outside_model_of({run_.world.node_count()}, run_))
+      return waive(*why);
     World& world = extension.take_over();
     const Core core = choose_core(scenario, run_.world, run_.observer.voters());
-    if (core.why_no_quorum) return undecided(*core.why_no_quorum);
+    if (core.why_no_quorum) return waive(*core.why_no_quorum);
     heal(with_reserves(core), scenario.server_count(), /*may_unhealed_disrupt=*/true, world);
     is_healed_ = true;
     const Duration period = liveness_limit(scenario);
@@ -100,7 +104,8 @@ class HealAllLiveness final : public RunCheck, public OperationListener {
     const std::uint64_t answered = run_.observer.history().ended_count(Completion::ok) - before;
     const std::uint64_t baseline = answered_without_faults(run_, from, to);
     if (baseline == 0) {
-      return undecided(
+      return doubt(
+          scenario.workload->is_finite() ? ClaimState::starved : ClaimState::undecided,
           {"baseline_answers_nothing",
            formatted("without its faults the run answers nothing from {} to {}", from, to)});
     }
@@ -116,8 +121,12 @@ class HealAllLiveness final : public RunCheck, public OperationListener {
     const std::optional<RequestClass> stuck = request_classes_.find_stuck(to, period);
     if (const std::string why_unsure = request_classes_.why_maybe_stuck(to, period);
         has_recovered && !stuck && !why_unsure.empty())
-      undecided({"too_little_asked", why_unsure});
-    if ((has_recovered && !stuck) || is_excused({.run = run_, .is_all_healed = true})) return;
+      cannot_judge({"too_little_asked", why_unsure});
+    if (has_recovered && !stuck) return;
+    has_verdict_ = false;
+    if (const std::optional<Note> why = why_not_healed()) return waive(*why);
+    if (is_excused({.run = run_, .is_all_healed = true})) return;
+    has_verdict_ = true;
     StallEvidence evidence = observe_stall(run_.world, from);
     evidence.diagnosis = find_faults_that_prevent_recovery(run_, healed);
     if (has_recovered) {
@@ -134,7 +143,7 @@ class HealAllLiveness final : public RunCheck, public OperationListener {
   }
 
   void finish() override {
-    if (!has_verdict_ && run_.status.is_cut_short) undecided(cut_short_at());
+    if (!has_verdict_ && run_.status.is_cut_short) cut_short();
   }
 
   void sum_up() override { tally(has_verdict_); }

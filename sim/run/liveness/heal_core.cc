@@ -3,7 +3,9 @@
 //   1. It heals a random quorum (core.h), and slows the clients down.
 //   2. It waits until new requests have been answered: a few in all, and one of each class that the
 //      clients ask for (request_classes.h). Each sign of progress renews the deadline.
-//   3. If the deadline passes, it reports a violation, unless an excuse applies (excuses.cc).
+//   3. If the deadline passes, it reports a violation, unless an excuse applies (excuses.cc). If
+//   the
+//      quorum was only a guess, it first heals all nodes and waits again.
 //   4. Otherwise it waits for the background duties of the nodes (duties.h).
 //
 // Decision 0027 says why the check watches the scenario's own clients, and sends no probe.
@@ -13,6 +15,7 @@
 #include "sim/run/liveness/core.h"
 #include "sim/run/liveness/duties.h"
 #include "sim/run/liveness/excuses.h"
+#include "sim/run/liveness/fault_model.h"
 #include "sim/run/liveness/livelock.h"
 #include "sim/run/liveness/liveness.h"
 #include "sim/run/liveness/request_classes.h"
@@ -99,26 +102,23 @@ class CoreLiveness final : public RunCheck, public OperationListener {
   }
 
   void extend(RunExtension& extension) override {
+    if (const auto why = fault_outside_model_of({run_.world.node_count()}, run_))
+      return waive(*why);
     world_ = &extension.take_over();
     core_ = choose_core(run_.scenario, run_.world, run_.observer.voters());
-    if (core_.why_no_quorum) return undecided(*core_.why_no_quorum);
-    if (has_unknown_voters(run_)) {
-      core_.nodes = with_reserves(core_);
-      for (std::vector<NodeId>& reserve : core_.reserves) reserve.clear();
-    }
+    if (core_.why_no_quorum) return waive(*core_.why_no_quorum);
+    if (has_unknown_voters(run_)) admit_reserves();
     if (!may_unhealed_disrupt_)
       leave_tolerated_nodes_dead(core_, run_.scenario, run_.world, fault_tolerances_);
-    heal_core();
-    report_.healing.at = healed_at_ = run_.world.now();
-    for (NodeId node{1}; node.value <= server_count_; node = node.next()) {
-      if (!std::ranges::binary_search(core_.nodes, node))
-        report_.healing.unhealed_servers.push_back(node);
+    ProgressDeadline deadline = begin_wait();
+    WaitResult wait = wait_for_answers(extension, deadline);
+    if (wait == WaitResult::timed_out && is_quorum_guessed(run_, core_)) {
+      world_->advance(deadline.deadline());
+      admit_reserves();
+      load_divisor_ = first_load_divisor;
+      deadline = begin_wait();
+      wait = wait_for_answers(extension, deadline);
     }
-    usage_at_healing_ = mark_usage(run_.scenario, run_.world);
-    work_at_healing_ = work_done();
-    ProgressDeadline deadline(healed_at_, backlog_delivered_at(core_.nodes, run_.world),
-                              progress_timeout_);
-    const WaitResult wait = wait_for_answers(extension, deadline);
     if (wait == WaitResult::answered) judged_count_ = answers_since_healing_;
     if (wait == WaitResult::timed_out) judge_miss(deadline);
     if (wait != WaitResult::stopped && answers_since_healing_ > 0)
@@ -134,11 +134,13 @@ class CoreLiveness final : public RunCheck, public OperationListener {
       heal(core_.nodes, server_count_, /*may_unhealed_disrupt=*/false, *world_);
       reduce_load();
     }
-    await_duties(run_, extension, core_, fault_tolerances_);
+    if (run_.injector.has_left_fault_model()) return;
+    if (const auto excuse = await_duties(run_, extension, core_, fault_tolerances_))
+      doubt(excuse->state, excuse->why);
   }
 
   void finish() override {
-    if (judged_count_ == 0 && run_.status.is_cut_short) undecided(cut_short_at(), spec_.optional);
+    if (judged_count_ == 0 && run_.status.is_cut_short) cut_short();
   }
 
   void sum_up() override { tally(judged_count_); }
@@ -160,16 +162,45 @@ class CoreLiveness final : public RunCheck, public OperationListener {
   // Whether to go on waiting for a class of requests, such as writes to one shard, that clients
   // sent before the healing but not since. A class that came once in n requests comes again within
   // 4n in 98 % of all cases. The wait is short if the workload is finite, or if the runs of other
-  // seeds will meet the class.
+  // seeds will meet the class. But an operation that random faults have starved is tried again.
   bool awaits_rare_class(const ProgressDeadline& deadline) const {
     constexpr std::uint64_t min_awaited_requests = 48;
     constexpr std::uint64_t requests_per_earlier_request = 4;
     if (request_classes_.have_all_recovered()) return false;
-    if (!run_.demands.stands_alone || run_.scenario.workload->is_finite())
+    if ((!run_.demands.stands_alone && !has_starved_operation()) ||
+        run_.scenario.workload->is_finite())
       return requests_since_healing_ < min_awaited_requests &&
              run_.world.now() - deadline.last_answer() < progress_timeout_;
     return requests_since_healing_ <
            min_awaited_requests + requests_per_earlier_request * requests_before_healing_;
+  }
+
+  bool has_starved_operation() const {
+    return std::ranges::any_of(run_.observer.metrics().operations(), [](const auto& each) {
+      return each.second.invoked > 0 && each.second.ok == 0;
+    });
+  }
+
+  void admit_reserves() {
+    core_.nodes = with_reserves(core_);
+    for (std::vector<NodeId>& reserve : core_.reserves) reserve.clear();
+  }
+
+  // Heals the core, and forgets the requests so far. Returns the deadline for the new ones.
+  ProgressDeadline begin_wait() {
+    heal_core();
+    report_.healing.at = healed_at_ = run_.world.now();
+    report_.healing.unhealed_servers.clear();
+    for (NodeId node{1}; node.value <= server_count_; node = node.next()) {
+      if (!std::ranges::binary_search(core_.nodes, node))
+        report_.healing.unhealed_servers.push_back(node);
+    }
+    usage_at_healing_ = mark_usage(run_.scenario, run_.world);
+    work_at_healing_ = work_done();
+    requests_since_healing_ = requests_at_last_answer_ = answers_since_healing_ = 0;
+    answers_at_last_progress_ = 0;
+    unanswered_since_.reset();
+    return {healed_at_, backlog_delivered_at(core_.nodes, run_.world), progress_timeout_};
   }
 
   void heal_core() {

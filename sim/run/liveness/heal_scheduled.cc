@@ -5,6 +5,7 @@
 
 #include "sim/base/text.h"
 #include "sim/run/liveness/excuses.h"
+#include "sim/run/liveness/fault_model.h"
 #include "sim/run/liveness/liveness.h"
 #include "sim/run/liveness/request_classes.h"
 
@@ -100,22 +101,25 @@ class ScheduledLiveness final : public RunCheck, public OperationListener {
     if (has_verdict_ && !stuck) {
       const std::string why_unsure = request_classes_.why_maybe_stuck(run_.world.now(), time_limit);
       has_verdict_ = why_unsure.empty();
-      if (!has_verdict_) undecided({"too_little_asked", why_unsure});
+      if (!has_verdict_) cannot_judge({"too_little_asked", why_unsure});
       return;
     }
-    if (run_.status.is_cut_short) return undecided(cut_short_at());
-    if (!healed) return undecided({"fault_not_ended", "a fault had not ended when the run did"});
+    if (run_.status.is_cut_short) return cut_short();
+    if (!healed) return starve({"fault_not_ended", "a fault had not ended when the run did"});
     if (first_after_healing_.attempted_at == Time::max()) {
-      return undecided(Note("nothing_asked",
-                            "no operation began after the last fault ended at " + to_text(*healed))
-                           .with("healed", *healed));
+      return starve(Note("nothing_asked",
+                         "no operation began after the last fault ended at " + to_text(*healed))
+                        .with("healed", *healed));
     }
     if (deadline > run_.world.now()) {
-      return undecided(
+      return cannot_judge(
           Note("ended_before_deadline", formatted("the run ended at {}, before the deadline at {}",
                                                   run_.world.now(), deadline))
               .with("deadline", deadline));
     }
+    if (const auto why = fault_outside_model_of({run_.world.node_count()}, run_))
+      return waive(*why);
+    if (const std::optional<Note> why = why_not_healed()) return waive(*why);
     if (is_excused({.run = run_, .is_all_healed = true})) return;
     if (std::exchange(has_verdict_, true)) {
       return raise("class_unanswered",

@@ -53,14 +53,14 @@ class QuorumLivenessCheck final : public RunCheck, public OperationListener {
     const Duration max_final_wait = max_time_without_answer_ / 10;
     if (quorum_.exists() && since < run_.world.now() - max_final_wait) {
       answers_with_quorum_ = 0;
-      undecided(Note("ended_before_deadline",
-                     formatted("no operation was answered after {}, but the run ended before the "
-                               "limit of {}; raise \"duration\", or lower \"timeout_multiple\"",
-                               since, to_text(max_time_without_answer_)))
-                    .with("limit_ns", max_time_without_answer_));
+      cannot_judge(
+          Note("ended_before_deadline",
+               formatted("no operation was answered after {}, but the run ended before the "
+                         "limit of {}; raise \"duration\", or lower \"timeout_multiple\"",
+                         since, to_text(max_time_without_answer_)))
+              .with("limit_ns", max_time_without_answer_));
     } else if (answers_with_quorum_ == 0) {
-      undecided(
-          {"no_answer_with_quorum", "no operation was answered while a quorum was connected"});
+      starve({"no_answer_with_quorum", "no operation was answered while a quorum was connected"});
     }
   }
 

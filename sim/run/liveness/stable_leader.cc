@@ -39,13 +39,17 @@ class StableLeaderCheck final : public RunCheck {
   void finish() override {
     if (last_stable_at_ != Time{}) return;
     if (is_leaderless())
-      return undecided({"leaderless_algorithm", "the nodes answer without electing a leader"});
-    undecided(Note("ended_before_deadline",
-                   formatted("the run ended before a leader was in office for {}, and before a "
-                             "connected quorum had lasted for the limit of {}; raise \"duration\", "
-                             "or lower \"min_tenure\" or \"timeout_multiple\"",
-                             to_text(min_tenure_), to_text(max_unstable_time_)))
-                  .with("limit_ns", max_unstable_time_));
+      return starve({"leaderless_algorithm", "the nodes answer without electing a leader"});
+    // As for quorum_liveness, a wait of a tenth of the limit might have become a violation.
+    const bool is_owed = quorum_.exists() &&
+                         run_.world.now() - quorum_.since() > min_tenure_ + max_unstable_time_ / 10;
+    doubt(is_owed ? ClaimState::undecided : ClaimState::starved,
+          Note("ended_before_deadline",
+               formatted("the run ended before a leader was in office for {}, and before a "
+                         "connected quorum had lasted for the limit of {}; raise \"duration\", "
+                         "or lower \"min_tenure\" or \"timeout_multiple\"",
+                         to_text(min_tenure_), to_text(max_unstable_time_)))
+              .with("limit_ns", max_unstable_time_));
   }
 
   void sum_up() override { tally(last_stable_at_ != Time{}); }

@@ -1,9 +1,9 @@
 #include "sim/run/metrics/bounds.h"
 
-#include <algorithm>
+#include <utility>
 
-#include "sim/base/assert.h"
 #include "sim/base/text.h"
+#include "sim/run/run_claims.h"
 
 namespace ballast {
 namespace {
@@ -38,30 +38,46 @@ Note undecided_bound(const Metric& metric, const MetricValue& value) {
       .with("metric", metric.name);
 }
 
-}  // namespace
-
-BoundsVerdict judge_bounds(std::span<const Requirement> bounds, std::span<const MetricValue> values,
-                           const RunMetrics& within_run, bool must_decide) {
-  SIM_ASSERT(bounds.size() == values.size(), "each bound has its value");
-  BoundsVerdict verdict;
-  for (std::size_t i = 0; i < bounds.size(); ++i) {
-    const BoundStatus status = bounds[i].status_for(values[i]);
-    if (status == BoundStatus::met) continue;
-    if (status == BoundStatus::missed || must_decide) {
-      verdict.missed.push_back(missed_bound(bounds[i], values[i], within_run));
-    } else if (Note why = undecided_bound(bounds[i].metric, values[i]);
-               std::ranges::count(verdict.undecided, why) == 0) {
-      verdict.undecided.push_back(std::move(why));
-    }
+Claim judge_bound(const Requirement& bound, const MetricValue& value, const RunOutcome& outcome,
+                  const std::optional<Note>& why_partial) {
+  const auto claim = [&](ClaimState state, std::optional<Note> why) {
+    return Claim{ClaimKind::bound, bound.metric.name, state, std::move(why)};
+  };
+  const BoundStatus status = bound.status_for(value);
+  const bool is_violated = !outcome.violations.empty();
+  // The rest of a run that was cut short could have changed the value either way.
+  if (why_partial && !is_violated && (status == BoundStatus::met || outcome.cut_short)) {
+    return claim(ClaimState::undecided,
+                 why_partial->labelled(bound.metric.name + " cannot be judged")
+                     .with("metric", bound.metric.name));
   }
-  return verdict;
+  if (status == BoundStatus::met) return claim(ClaimState::met, std::nullopt);
+  // A run with an expected violation must not pass with an open bound.
+  if (status == BoundStatus::missed || is_violated)
+    return claim(ClaimState::broken, missed_bound(bound, value, outcome.metrics));
+  return claim(ClaimState::undecided, undecided_bound(bound.metric, value));
 }
 
-Note bounds_need_own_faults() {
-  return {"bounds_need_own_faults",
-          "the bounds of expect are for the scenario's own faults, and are not judged under random "
-          "ones (off: --profile none)",
-          "expect"};
+}  // namespace
+
+std::vector<Claim> judge_bounds(const RunView& run, const RunOutcome& outcome,
+                                const MeasuredBounds& measured) {
+  if (!run.scenario.expect) return {};
+  const std::vector<Requirement>& bounds = run.scenario.expect->bounds;
+  std::optional<Note> why_idle;
+  if (!run.demands.judges_objectives) {
+    why_idle = Note("bounds_need_own_faults", "a bound is not judged under random faults");
+  } else if (!outcome.violations.empty() &&
+             !is_as_expected(run.scenario, Verdict::violated, outcome.violations)) {
+    why_idle = Note("violated", "a violation has ended the run");
+  }
+  std::vector<Claim> claims;
+  for (std::size_t i = 0; i < bounds.size(); ++i) {
+    claims.push_back(
+        why_idle ? Claim{ClaimKind::bound, bounds[i].metric.name, ClaimState::idle, why_idle}
+                 : judge_bound(bounds[i], measured.values.at(i), outcome, measured.why_partial));
+  }
+  return claims;
 }
 
 }  // namespace ballast

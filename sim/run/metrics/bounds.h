@@ -1,25 +1,22 @@
 // Judges the bounds of a scenario's `expect`.
 #pragma once
 
-#include <span>
+#include <optional>
 #include <vector>
 
-#include "sim/base/note.h"
-#include "sim/scenario/metrics.h"
+#include "sim/run/run_view.h"
 
 namespace ballast {
 
-struct BoundsVerdict {
-  std::vector<Note> missed;
-  std::vector<Note> undecided;  // Each says what the run has not observed, and what to add.
+struct MeasuredBounds {
+  // Each bound is judged on its value here. The list is empty if the run judges no objectives.
+  std::vector<MetricValue> values;
+  // The values leave out a part of the duration for this reason, so that they meet no bound.
+  std::optional<Note> why_partial;
 };
 
-// `values` has the value on which each bound is judged. `within_run` has the values without what a
-// copy of the run has seen after its end. With `must_decide`, an undecided bound counts as missed.
-BoundsVerdict judge_bounds(std::span<const Requirement> bounds, std::span<const MetricValue> values,
-                           const RunMetrics& within_run, bool must_decide);
-
-// A run gets this note in place of a judgement if it is not to judge objectives.
-Note bounds_need_own_faults();
+// Returns a claim for each bound. The outcome needs its violations and its metrics.
+std::vector<Claim> judge_bounds(const RunView& run, const RunOutcome& outcome,
+                                const MeasuredBounds& measured);
 
 }  // namespace ballast

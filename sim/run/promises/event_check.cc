@@ -82,10 +82,10 @@ void EventRunCheck::never_stated(std::string_view event) {
   for (const Blob name : run_.world.pools().user_events.names()) {
     if (others.size() < max_listed) others.push_back(in_quotes(name.bytes()));
   }
-  undecided(Note("event_never_stated",
-                 formatted("no node stated {}{}{}", in_quotes(event),
-                           others.empty() ? "" : "; among the events are ", joined(others)))
-                .with("event", event));
+  starve(Note("event_never_stated",
+              formatted("no node stated {}{}{}", in_quotes(event),
+                        others.empty() ? "" : "; among the events are ", joined(others)))
+             .with("event", event));
 }
 
 void EventRunCheck::sum_up() {

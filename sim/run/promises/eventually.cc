@@ -11,6 +11,7 @@
 #include "sim/base/text.h"
 #include "sim/run/liveness/core.h"
 #include "sim/run/liveness/excuses.h"
+#include "sim/run/liveness/fault_model.h"
 #include "sim/run/promises/event_check.h"
 
 namespace ballast {
@@ -32,13 +33,10 @@ class EventuallyCheck final : public EventRunCheck {
 
   void extend(RunExtension& extension) override {
     if (has_stopped_ || next_due() == nullptr) return;
-    // As for `liveness`, no system owes progress after it has lost more than it can tolerate.
-    if (run_.injector.has_left_fault_model())
-      return undecided(
-          {"outside_fault_model", "events are missing after a fault outside the model"});
+    if (const std::optional<Note> why = why_nothing_is_owed()) return waive(*why);
     if (const auto why =
             choose_core(run_.scenario, run_.world, run_.observer.voters()).why_no_quorum)
-      return undecided(*why);
+      return waive(*why);
     World& world = extension.take_over();
     healed_at_ = world.now();
     wait_begins_ = heal_everything(extension);
@@ -56,8 +54,7 @@ class EventuallyCheck final : public EventRunCheck {
     for (const Entry& each : entries_) {
       if (!each.was_opened) never_stated(each.spec.after);
     }
-    // A sweep must not just leave out such a run, because all that lose an event are among them.
-    if (next_due() != nullptr && run_.status.is_cut_short) cannot_judge(cut_short_at());
+    if (next_due() != nullptr && run_.status.is_cut_short) cut_short();
   }
 
  private:
@@ -70,6 +67,21 @@ class EventuallyCheck final : public EventRunCheck {
     bool was_opened = false;
     Time last_closed_at = {};
   };
+
+  // Returns a reason if each open key comes from nodes that have lost more than they can tolerate.
+  std::optional<Note> why_nothing_is_owed() const {
+    if (!run_.injector.has_left_fault_model()) return std::nullopt;
+    std::set<NodeId> openers;
+    for (const Entry& entry : entries_) {
+      for (const auto& [key, origin] : entry.open) openers.insert(origin.node);
+    }
+    std::optional<Note> why;
+    for (const NodeId node : openers) {
+      why = fault_outside_model_of(node, run_);
+      if (!why) break;
+    }
+    return why;
+  }
 
   void open_key(Entry& entry, const EventKey& key, const StatedFact& heard) {
     if (healed_at_) return;
@@ -108,12 +120,13 @@ class EventuallyCheck final : public EventRunCheck {
 
   void judge_missed_deadline(const Entry& entry) {
     const World& world = run_.world;
-    if (const std::optional<Note> why = why_not_healed()) return undecided(*why);
+    if (const std::optional<Note> why = why_not_healed()) return waive(*why);
     if (run_.scenario.client_count() > 0 && is_excused({.run = run_, .is_all_healed = true}))
       return;
     const Eventually& spec = entry.spec;
     const auto& [key, opened] = *std::ranges::min_element(
         entry.open, {}, [](const auto& each) { return each.second.event; });
+    if (const auto why = fault_outside_model_of(opened.node, run_)) return cannot_judge(*why);
     Sentence sentence(
         "{} stated {} at {}, but no {} followed by {}, although no fault was in force after {}",
         opened.node, event_words(spec.after, key.fields), opened.at,

@@ -186,7 +186,7 @@ class LinearizableCheck final : public RunCheck {
   }
 
   void sum_up() override {
-    if (why_store_untested_) undecided(*why_store_untested_, /*optional=*/true);
+    if (why_store_untested_) starve(*why_store_untested_, /*optional=*/true);
     if (successes_checked_for_weaker_model_ > 0)
       report_.checks.push_back(
           {std::string(Linearizable::weaker), successes_checked_for_weaker_model_});
@@ -314,8 +314,9 @@ class LinearizableCheck final : public RunCheck {
     if (result.answer == Linearizability::unknown && verdict_budget() < options_.budget)
       result.sentence += ". A single run searches longer than a run of a sweep";
     if (result.answer == Linearizability::unknown)
-      report_.reasons.push_back(
-          Note("consistency_undecided", result.sentence.text()).with("check", property_of(store)));
+      report_.claims.push_back({ClaimKind::check, property_of(store), ClaimState::undecided,
+                                Note("consistency_undecided", result.sentence.text())
+                                    .with("check", property_of(store))});
     if (result.answer != Linearizability::no) return;
     report_.evidence.explanation = result.explanation;
     report_.violations.push_back({property_of(store),
@@ -334,7 +335,7 @@ class LinearizableCheck final : public RunCheck {
     const NodeGroup& group = *store.groups.front();
     const auto index = static_cast<std::size_t>(&group - run_.scenario.groups.data());
     if (!group.abilities.has(Ability::own_checks) && run_.observer.decisions(index) == 0)
-      return undecided(why);
+      return starve(why);
     why_store_untested_ = why;
   }
 

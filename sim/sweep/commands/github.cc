@@ -2,10 +2,10 @@
 
 #include <cstdlib>
 #include <fstream>
+#include <set>
 
 #include "sim/base/text.h"
 #include "sim/command/terminal.h"
-#include "sim/sweep/results/cases.h"
 #include "sim/sweep/results/phrases.h"
 
 namespace ballast {
@@ -25,23 +25,28 @@ std::string annotation(const std::string& file, const std::string& title,
 std::string github_annotations(const SweepResult& result) {
   std::string text;
   std::size_t annotation_count = 0;
-  for (const SweepCase& each : cases_of(result)) {
-    // The violations of new runs follow below, with an annotation for each kind.
-    if (each.code == ExitCode::held || each.has_new_violations ||
-        annotation_count++ >= max_annotations)
-      continue;
-    text += annotation(each.is_corpus_entry ? each.name : each.group,
-                       each.is_corpus_entry ? each.group : each.name,
-                       joined({each.message, each.details}, "\n"));
+  std::set<std::string> files_with_new_violations;
+  for (const SweepClaim& each : result.claims()) {
+    if (each.passes()) continue;
+    const std::string file = each.cell ? result.plan().cells[*each.cell].file
+                             : each.kind == ClaimKind::kept_failure ? each.name
+                                                                    : "sweep";
+    // The violations of the counted runs follow below, with an annotation for each kind.
+    if (is_counted_violation(each)) {
+      files_with_new_violations.insert(file);
+    } else if (annotation_count++ < max_annotations) {
+      text += annotation(file, each.kind == ClaimKind::kept_failure ? "corpus" : each.title(),
+                         joined({each.why->message, each.command}, "\n"));
+    }
   }
   for (const FailureKind& kind : result.totals().kinds) {
     const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
-    if (result.verdict_of(cell) != SweepResult::FileVerdict::violated) continue;
+    if (!files_with_new_violations.contains(cell.file)) continue;
     if (annotation_count++ >= max_annotations) break;
     text += annotation(cell.file, kind.property + " after " + kind.fault_kinds,
                        kind.first.sentence + "\n" + failure_share_text(kind, result) + "\n" +
                            (kind.shrunk_schedule.empty() ? "" : "Before shrinking:\n") +
-                           run_command(cell, kind.first.seed));
+                           run_command(cell, kind.first.seed, kind.first.variant));
   }
   return text;
 }

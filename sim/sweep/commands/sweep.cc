@@ -125,14 +125,14 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
   const auto [part, uncounted_failures] =
       record_with_progress(command, loaded, corpus, command_line, pool, directory);
   for (const SweepRow& row : uncounted_failures) {
-    complain(formatted("ballast sweep: a run after the counted ones has violated {}:\n  {}\n",
-                       row.property,
-                       run_command(loaded.plan.cells[row.cell], row.seed, command.consent_flags)));
+    complain(formatted(
+        "ballast sweep: a run after the counted ones has violated {}:\n  {}\n", row.property,
+        run_command(loaded.plan.cells[row.cell], row.seed, row.variant, command.consent_flags)));
   }
   if (const std::optional<ExampleRun>& first = part.totals.first_diverged;
       first && !is_interrupted()) {
     complain(programs().why_not_deterministic(
-        loaded.scenario(first->run % loaded.plan.cells.size(), first->seed)));
+        loaded.scenario(first->run % loaded.plan.cells.size(), first->seed, first->variant)));
   }
   if (!command.quiet) mention_previous(directory);
   if (command.shard) return finish_shard(part, directory.path(), command);

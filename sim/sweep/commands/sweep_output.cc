@@ -12,7 +12,6 @@
 #include "sim/output/files/statistics.h"
 #include "sim/output/tallies.h"
 #include "sim/sweep/commands/github.h"
-#include "sim/sweep/results/cases.h"
 #include "sim/sweep/results/files.h"
 #include "sim/sweep/results/phrases.h"
 
@@ -29,16 +28,16 @@ void add_corpus(const SweepPart& part, const std::string& consent_flags,
   std::uint64_t passed = 0;
   for (const CorpusCase& each : part.corpus) {
     repeated += !each.tests_nothing();
-    passed += !each.tests_nothing() && is_passing(each.result);
+    passed += !each.tests_nothing() && each.passes();
   }
   lines.push_back(
       {"corpus", formatted("{} repeated: {} as expected{}", counted(repeated, "earlier failure"),
                            with_commas(passed),
                            passed == repeated ? "" : formatted(", {} NOT", repeated - passed))});
   for (const CorpusCase& each : part.corpus) {
-    if (each.tests_nothing() || !is_passing(each.result))
+    if (each.tests_nothing() || !each.passes())
       lines.push_back({"corpus", formatted("{}: {}", visible(each.file), to_text(each))});
-    if (!is_passing(each.result))
+    if (!each.passes() && !each.tests_nothing())
       lines.push_back({"corpus", each.command() + consent_flags, /*is_verbatim=*/true});
   }
 }
@@ -72,7 +71,7 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
   lines.push_back({"exercised", exercised_text(sum)});
   std::ranges::move(tally_lines(sum.tallies), std::back_inserter(lines));
   // A scenario's own faults do not aim at the goals, so missing some of them is no news.
-  const bool lists_missed = result.plan().has_random_faults() || result.misses_required_goals();
+  const bool lists_missed = result.plan().has_random_faults() || result.plan().until_covered;
   if (result.plan().reports_coverage()) add_coverage(sum, lists_missed, lines);
   if (const Histogram& recoveries = sum.recoveries; recoveries.count() > 0) {
     lines.push_back(
@@ -92,14 +91,8 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
 }
 
 std::string sweep_headline(const SweepResult& result) {
-  return joined({formatted("{}  {}", verdict_word(result), headline_claim(result)),
-                 standing_of(result), result.why_template_is_untested(),
-                 result.has_too_few_runs()
-                     ? "TOO FEW: --min-runs asks for " + with_commas(result.plan().min_runs)
-                     : "",
-                 result.misses_required_goals()
-                     ? counted(result.missed_goal_count(), "coverage goal") + " never reached"
-                     : ""});
+  return joined(
+      {formatted("{}  {}", verdict_word(result), headline_claim(result)), standing_of(result)});
 }
 
 std::vector<ResultLine> failure_lines(const SweepResult& result, const std::string& result_path,
@@ -112,11 +105,6 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
     lines.push_back({.label = "", .text = text, .is_verbatim = true});
   };
   add_line(safe_cells_sentence(result));
-  for (const SweepResult::File& file : result.files()) {
-    if (file.verdict != SweepResult::FileVerdict::held_unexpectedly) continue;
-    add_line(formatted("NOT AS EXPECTED: no run of {} is violated, but the scenario expects it",
-                       visible(file.name)));
-  }
   for (const FailureKind& kind : std::span(totals.kinds).first(totals.recorded_kind_count())) {
     const SweepCell& cell = plan.cells[static_cast<std::size_t>(kind.cell)];
     add_line(formatted("{} after {}", kind.property, kind.fault_kinds));
@@ -131,7 +119,7 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
     if (!kind.known_as.empty()) add_verbatim_line(set_aside_advice(kind.known_as));
     if (kind.is_recording_interrupted) {
       add_line("  not recorded yet; --resume records it, and this command repeats the run:");
-      add_verbatim_line(run_command(cell, kind.first.seed, consent_flags));
+      add_verbatim_line(run_command(cell, kind.first.seed, kind.first.variant, consent_flags));
       continue;
     }
     const std::string folder = formatted("{}/{}", result_path, failure_folder(kind));
@@ -165,6 +153,18 @@ std::vector<ResultTable> sweep_tables(const SweepResult& sweep) {
   return {cells, metrics, map};
 }
 
+// Returns the claim with the earliest run that keeps the sweep from passing, and has no folder.
+const SweepClaim* first_to_look_into(const SweepResult& sweep) {
+  const SweepClaim* first = nullptr;
+  for (const SweepClaim& each : sweep.claims()) {
+    if (each.passes() || !each.example || is_counted_violation(each) ||
+        is_left_by_violations(each, sweep))
+      continue;
+    if (first == nullptr || each.example->run < first->example->run) first = &each;
+  }
+  return first;
+}
+
 Result sweep_result(const SweepResult& sweep, const std::string& result_path, bool quiet,
                     const std::string& consent_flags) {
   const SweepPlan& plan = sweep.plan();
@@ -173,9 +173,10 @@ Result sweep_result(const SweepResult& sweep, const std::string& result_path, bo
       .verdict = sweep.verdict(),
       .explanation = failure_lines(sweep, result_path, consent_flags),
       .next = {{"results", visible(result_path)}, {"page", visible(result_path) + "/report.html"}}};
-  if (const std::optional<ExampleRun>& first = sweep.sum().first_inconclusive) {
-    const SweepCell& cell = plan.cells[first->run % plan.cells.size()];
-    result.next.push_back({"inconclusive", run_command(cell, first->seed, consent_flags)});
+  if (const SweepClaim* open = first_to_look_into(sweep)) {
+    result.next.push_back({open->is_open() ? "inconclusive" : "repeat",
+                           run_command(plan.cells[*open->cell], open->example->seed,
+                                       open->example->variant, consent_flags)});
   }
   // Random faults are there to find bugs, and their outages say little about the system.
   const bool reports_outages = !plan.has_random_faults() && sweep.sum().had_faults_or_failures();
@@ -227,7 +228,7 @@ ExitCode show_sweep(const SweepResult& result, const std::string& path, Format f
   if (on_github() && format == Format::text && !print_commands(github_annotations(result))) {
     return ExitCode::io_error;
   }
-  return exit_code(result) == ExitCode::held ? plot_code : exit_code(result);
+  return result.exit_code() == ExitCode::held ? plot_code : result.exit_code();
 }
 
 }  // namespace ballast

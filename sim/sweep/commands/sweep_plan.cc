@@ -134,9 +134,21 @@ class Planner {
 
   std::string corpus_directory() const {
     if (command_.corpus) return *command_.corpus;
-    const std::string usual(usual_corpus);
+    namespace fs = std::filesystem;
     std::error_code ignored;
-    return std::filesystem::is_directory(usual, ignored) ? usual : "";
+    if (fs::is_directory(usual_corpus, ignored)) return std::string(usual_corpus);
+    // The sweep may start in a subfolder of the project, which has the scenario too.
+    const fs::path scenario = fs::weakly_canonical(fs::absolute(command_.files.front()), ignored);
+    fs::path way_up;
+    for (fs::path folder = fs::current_path(ignored);
+         folder.has_relative_path() && !fs::exists(folder / ".git", ignored);) {
+      folder = folder.parent_path();
+      way_up /= "..";
+      const bool has_scenario = std::ranges::mismatch(folder, scenario).in1 == folder.end();
+      if (has_scenario && fs::is_directory(folder / usual_corpus, ignored))
+        return way_up / usual_corpus;
+    }
+    return {};
   }
 
   // Returns "partition_minority/sweep-1..200", with a digest if there are several cells or changes.

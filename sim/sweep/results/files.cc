@@ -8,7 +8,6 @@
 #include "sim/output/record/series.h"
 #include "sim/output/tallies.h"
 #include "sim/stored/formats.h"
-#include "sim/sweep/results/cases.h"
 #include "sim/sweep/results/phrases.h"
 #include "sim/trials/interval.h"
 
@@ -43,7 +42,7 @@ std::vector<ResultRow> failure_rows(const SweepResult& result) {
                     {"shrunk", kind.shrunk_schedule},
                     {"known_as", kind.known_as},
                     {"joined_ids", json_cell(to_json(kind.joined_ids))},
-                    {"replay_command", run_command(cell, kind.first.seed)},
+                    {"replay_command", run_command(cell, kind.first.seed, kind.first.variant)},
                     {"directory", is_recorded ? failure_folder(kind) : ResultCell()}});
   }
   return rows;
@@ -82,7 +81,7 @@ std::string failures_md(const SweepResult& result) {
       text += formatted("Smallest schedule found: {}\n\n", markdown(kind.shrunk_schedule));
     if (!kind.known_as.empty()) text += markdown(set_aside_advice(kind.known_as)) + "\n\n";
     if (!kind.shrunk_schedule.empty()) text += "This repeats the run from before shrinking:\n\n";
-    text += formatted("```\n{}\n```\n", run_command(cell, kind.first.seed));
+    text += formatted("```\n{}\n```\n", run_command(cell, kind.first.seed, kind.first.variant));
     if (!kind.is_recording_interrupted)
       text += formatted("\nRecorded in `{}/violation.md`.\n", failure_folder(kind));
   }
@@ -126,7 +125,7 @@ std::string sweep_json(const SweepResult& result) {
                    {"complete", result.part().ended != SweepEnd::interrupted},
                    {"ended", name_of(result.part().ended)},
                    {"verdict", name_of(result.verdict())},
-                   {"exit_code", static_cast<std::uint64_t>(exit_code(result))},
+                   {"exit_code", static_cast<std::uint64_t>(result.exit_code())},
                    {"expect_violation", plan.expect_violation},
                    {"claim", headline_claim(result)},
                    {"safe_cells", safe_cells_sentence(result)},
@@ -175,9 +174,6 @@ std::string sweep_md(const SweepResult& result) {
   text += formatted("Faults: {}.\n\n", markdown(faults_text(result)));
   const std::string early_stop = early_stop_text(result.part());
   if (!early_stop.empty()) text += formatted("Runs completed: {}.\n\n", early_stop);
-  if (result.has_too_few_runs())
-    text += formatted("Too few runs: at least {} were asked for.\n\n",
-                      with_commas(result.plan().min_runs));
   if (result.totals().diverged > 0) {
     text += formatted(
         "**Not deterministic**: {} runs came out differently the second time, first seed {}.\n\n",

@@ -12,7 +12,6 @@
 #include "sim/run/liveness/liveness.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/notes.h"
-#include "sim/sweep/results/cases.h"
 #include "sim/trials/interval.h"
 
 namespace ballast {
@@ -96,7 +95,7 @@ std::string count_with_example(std::uint64_t runs, const ExampleRun& first) {
 
 // Whether the headline reports a missed bound of `expect`. A violation takes priority over that.
 bool leads_with_missed_bound(const SweepResult& result) {
-  return exit_code(result) == ExitCode::too_slow && result.verdict() != Verdict::violated;
+  return result.exit_code() == ExitCode::too_slow && result.verdict() != Verdict::violated;
 }
 
 // A check that decided nothing in every run of a cell has not tested that cell. Each such check is
@@ -161,8 +160,7 @@ void mention_program_notes(const SweepResult& result, std::vector<Note>& notes) 
   }
 }
 
-// Starved runs are counted apart, because a sweep may hold in spite of them. They are called
-// inconclusive only if some cell has nothing else, and no run is inconclusive for another reason.
+// Starved runs are counted apart, because a sweep may hold in spite of them.
 void mention_inconclusive_runs(const SweepResult& result, std::vector<Note>& notes) {
   const CellTotals& sum = result.sum();
   const auto mention = [&](NoteCode code, std::string_view label, std::uint64_t runs,
@@ -174,13 +172,54 @@ void mention_inconclusive_runs(const SweepResult& result, std::vector<Note>& not
     mention("inconclusive_runs", "inconclusive", sum.inconclusive - sum.starved,
             *sum.first_inconclusive);
   }
-  if (!sum.first_starved) return;
-  const std::optional<ExampleRun> example = result.inconclusive_example();
-  if (example && !sum.first_inconclusive) {
-    mention("inconclusive_runs", "inconclusive", sum.starved, *example);
-  } else {
-    mention("starved_runs", "too little work for a verdict", sum.starved, *sum.first_starved);
+  if (sum.first_starved)
+    mention("starved_runs", "left out for too little work", sum.starved, *sum.first_starved);
+  for (const ClaimTotal& each : sum.claims) {
+    if (each.exempt == 0) continue;
+    const std::string title = Claim{each.kind, each.name}.title();
+    std::string text = formatted("exempt from {}: {}", title, counted(each.exempt, "run"));
+    if (each.worst == ClaimState::exempt && each.first_with_worst)
+      text += formatted(", first seed {}: {}", each.first_with_worst->seed,
+                        each.first_with_worst->sentence);
+    notes.push_back(Note("exempt_runs", text).with("runs", each.exempt).with("claim", title));
   }
+}
+
+// Whether another line of the output says why this claim does not pass.
+bool is_told_elsewhere(const SweepClaim& claim, const SweepResult& result) {
+  const bool is_of_counted_run =
+      claim.why->code == "claim_not_met" && !claim.example->variant.is_as_written;
+  const bool is_missed = claim.kind == ClaimKind::bound && claim.state == ClaimState::broken;
+  return is_of_counted_run || is_missed || is_left_by_violations(claim, result) ||
+         claim.kind == ClaimKind::determinism || claim.kind == ClaimKind::completion;
+}
+
+// Names each other claim that does not pass, with the first cell in which it does not.
+void mention_claims(const SweepResult& result, std::vector<Note>& notes) {
+  const SweepPlan& plan = result.plan();
+  std::set<std::string> mentioned;
+  for (const SweepClaim& each : result.claims()) {
+    if (each.passes() || is_told_elsewhere(each, result) || each.kind == ClaimKind::kept_failure ||
+        !mentioned.insert(each.title()).second)
+      continue;
+    notes.push_back(each.why->labelled(
+        each.cell && plan.cells.size() > 1 ? cell_label(plan, plan.cells[*each.cell]) : ""));
+  }
+}
+
+// Returns "undecided: check liveness", unless the counted runs have a violation.
+std::string unmet_claims_text(const SweepResult& result) {
+  if (result.sum().violated > 0) return {};
+  const Verdict verdict = result.verdict();
+  std::vector<std::string> titles;
+  for (const SweepClaim& each : result.claims()) {
+    if (!each.passes() && verdict != Verdict::held && verdict_of(each) == verdict &&
+        std::ranges::count(titles, visible(each.title())) == 0)
+      titles.push_back(visible(each.title()));
+  }
+  if (titles.empty()) return {};
+  return formatted("{}: {}", verdict == Verdict::violated ? "broken as written" : "undecided",
+                   first_few(titles, 3));
 }
 
 void mention_cells_missing_bound(const SweepResult& result, std::vector<Note>& notes) {
@@ -222,18 +261,11 @@ GridTable bare_grid(const SweepResult& result, const auto& remark_of) {
   GridTable grid{plan.axis_names, {}};
   if (plan.labels_name_files()) grid.axes.insert(grid.axes.begin(), "file");
   for (std::size_t i = 0; i < plan.cells.size(); ++i) {
-    GridTable::Cell cell{plan.cells[i].values, {}, remark_of(result.totals().cells[i])};
+    GridTable::Cell cell{plan.cells[i].values, {}, remark_of(i)};
     if (plan.labels_name_files()) cell.settings.insert(cell.settings.begin(), plan.cells[i].file);
     grid.cells.push_back(std::move(cell));
   }
   return grid;
-}
-
-std::string verdict_of_cell(const CellTotals& cell) {
-  const Verdict verdict = cell.violated > 0                               ? Verdict::violated
-                          : cell.held == 0 || cell.inconclusive_example() ? Verdict::inconclusive
-                                                                          : Verdict::held;
-  return std::string(name_of(verdict));
 }
 
 GridTable grid_of(const SweepResult& result) {
@@ -244,7 +276,8 @@ GridTable grid_of(const SweepResult& result) {
     for (const RequestMetric& each : {throughput_metric, p50_metric, p99_metric})
       names.emplace_back(each.info.name);
   }
-  GridTable grid = bare_grid(result, remark_on);
+  GridTable grid =
+      bare_grid(result, [&](std::size_t cell) { return remark_on(result.totals().cells[cell]); });
   for (const std::string& name : names) {
     if (const std::size_t index = index_of(plan.metrics, name); index < plan.metrics.size())
       add_metrics(grid.metrics, {&plan.metrics[index], 1});
@@ -289,16 +322,46 @@ std::string headline_claim(const SweepResult& result) {
                      place_of(*sum.first_missed_bound, result.plan()),
                      with_commas(sum.runs_missing_bound), counted(sum.runs(), "run"));
   }
-  std::string corpus_failures;
+  std::string failures;
   for (const CorpusCase& each : result.part().corpus) {
-    if (is_passing(each.result)) continue;
-    corpus_failures +=
+    if (each.passes()) continue;
+    failures +=
         "the corpus entry " + visible(each.file) +
         (each.result == CorpusResult::regression ? " violates a property; " : " is inconclusive; ");
   }
-  if (corpus_failures.empty()) return failure_probability_claim(result);
-  return formatted("{}{} of {} violated", corpus_failures, with_commas(result.sum().violated),
-                   counted(result.sum().conclusive_runs(), "new run"));
+  if (failures.empty()) {
+    const std::string unmet = unmet_claims_text(result);
+    if (unmet.empty()) return failure_probability_claim(result);
+    failures = unmet + "; ";
+  }
+  return formatted(
+      "{}{} of {} violated", failures, with_commas(result.sum().violated),
+      counted(result.sum().conclusive_runs(), result.part().corpus.empty() ? "run" : "new run"));
+}
+
+std::string standing_of(const SweepResult& result) {
+  const ExitCode code = result.exit_code();
+  if (code == ExitCode::interrupted) return "INCOMPLETE: it was interrupted";
+  if (code == ExitCode::diverged) return "NOT DETERMINISTIC";
+  if (code == ExitCode::held) return result.verdict() == Verdict::held ? "" : "as expected";
+  return leads_with_missed_bound(result) || code == exit_code(result.verdict()) ? ""
+                                                                                : "NOT AS EXPECTED";
+}
+
+std::string subject_of(const SweepClaim& claim, const SweepPlan& plan) {
+  if (!claim.cell) return claim.kind == ClaimKind::kept_failure ? "corpus" : "sweep";
+  const SweepCell& cell = plan.cells[*claim.cell];
+  return joined({cell.file, grid_label(plan.axis_names, cell.values)}, " ");
+}
+
+bool is_counted_violation(const SweepClaim& claim) {
+  return verdict_of(claim) == Verdict::violated && claim.example &&
+         !claim.example->variant.is_as_written;
+}
+
+bool is_left_by_violations(const SweepClaim& claim, const SweepResult& result) {
+  return claim.cell && claim.why->code == "claim_not_judged" &&
+         result.totals().cells[*claim.cell].violated > 0;
 }
 
 std::string failure_share_text(const FailureKind& kind, const SweepResult& result) {
@@ -314,7 +377,8 @@ std::string failure_share_text(const FailureKind& kind, const SweepResult& resul
 std::string safe_cells_sentence(const SweepResult& result) {
   constexpr std::size_t max_phrases = 6;
   if (!result.plan().is_grid() || result.sum().violated == 0) return {};
-  const GridTable grid = bare_grid(result, verdict_of_cell);
+  const GridTable grid = bare_grid(
+      result, [&](std::size_t cell) { return std::string(name_of(result.verdict_of_cell(cell))); });
   const auto cells = [&](Verdict verdict) {
     return grid.cells_with(name_of(verdict), max_phrases);
   };
@@ -330,8 +394,9 @@ std::string safe_cells_sentence(const SweepResult& result) {
 
 ResultTable safety_map(const SweepResult& result) {
   if (!result.plan().is_grid() || result.sum().violated == 0) return {};
-  const auto mark = [](const CellTotals& cell) {
-    return cell.violated == 0 ? verdict_of_cell(cell)
+  const auto mark = [&](std::size_t index) {
+    const CellTotals& cell = result.totals().cells[index];
+    return cell.violated == 0 ? std::string(name_of(result.verdict_of_cell(index)))
                               : formatted("{}/{}", cell.violated, cell.conclusive_runs());
   };
   ResultTable map = bare_grid(result, mark).as_map("grid.csv");
@@ -353,7 +418,7 @@ std::vector<Note> notes_of_cells(const SweepPlan& plan) {
 std::vector<Note> reservations(const SweepResult& result) {
   const CellTotals& sum = result.sum();
   std::vector<Note> notes;
-  if (!result.as_expected() &&
+  if (result.exit_code() != ExitCode::held &&
       std::ranges::count(result.totals().kinds, Liveness::name, &FailureKind::property) > 0)
     notes.push_back(weaker_liveness_note());
   mention_limits_of_cells(result.plan(), notes);
@@ -375,6 +440,7 @@ std::vector<Note> reservations(const SweepResult& result) {
          "missed a bound: " + count_with_example(sum.runs_missing_bound, *sum.first_missed_bound)});
   }
   mention_inconclusive_runs(result, notes);
+  mention_claims(result, notes);
   mention_cells_missing_bound(result, notes);
   return notes;
 }
@@ -554,30 +620,6 @@ ResultTable metric_table(const SweepResult& result, std::size_t max_cells) {
   return table;
 }
 
-std::string to_text(const CorpusCase& each) {
-  switch (each.result) {
-    case CorpusResult::held:
-      return "a fixed failure of " + each.property + ", which holds";
-    case CorpusResult::regression:
-      return formatted("a fixed failure of {} is back: {}", each.property, each.sentence);
-    case CorpusResult::inconclusive:
-      return formatted("a fixed failure of {} is now inconclusive: {}", each.property,
-                       each.sentence);
-    case CorpusResult::reproduced:
-      return "a canary of " + each.property + ", reproduced bit for bit";
-    case CorpusResult::same_violation:
-      return "a canary of " + each.property + ", violated again in a different run";
-    case CorpusResult::skipped:
-      return "skipped: " + each.sentence;
-    case CorpusResult::stale:
-      return "stale: " + each.sentence;
-    case CorpusResult::missed:
-      return formatted("a canary of {} no longer violates it{}", each.property,
-                       each.sentence.empty() ? std::string(": it holds") : ": " + each.sentence);
-  }
-  return {};
-}
-
 std::string early_stop_text(const SweepPart& part) {
   const SeedList seeds = SeedList::parse(part.plan.seeds);
   const RunNumbering runs(part.plan.cells.size(), seeds);
@@ -588,7 +630,8 @@ std::string early_stop_text(const SweepPart& part) {
     case SweepEnd::covered:
       return progress + "; every coverage goal was reached";
     case SweepEnd::at_failure:
-      return progress + ": --fail-fast ended it at the first violation";
+      return progress + (part.plan.fail_fast ? ": --fail-fast ended it at the first violation"
+                                             : ": a malformed answer of a program ended it");
     case SweepEnd::time_over:
       return progress + ": time ran out";
     case SweepEnd::running:

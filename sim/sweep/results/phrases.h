@@ -15,9 +15,18 @@ namespace ballast {
 std::string verdict_word(const SweepResult& result);
 
 // Returns the rest of the headline, such as "0 violations in 1,000 runs: failure probability < 0.3
-// % per run, at 95 % confidence". If a missed bound or a corpus entry has failed the sweep, the
-// claim reports that instead of a probability. Runs that held without random faults give none.
+// % per run, at 95 % confidence". If something else than a violation has failed the sweep, the
+// text reports that instead of a probability. Runs that held without random faults give none.
 std::string headline_claim(const SweepResult& result);
+// Returns the words that follow a headline whose first word alone would mislead about the exit
+// code, such as "as expected". It is empty if there is no need.
+std::string standing_of(const SweepResult& result);
+// Returns the file and the cell to which a claim belongs, or "corpus" or "sweep".
+std::string subject_of(const SweepClaim& claim, const SweepPlan& plan);
+// Whether SweepTotals::kinds has the failure that has broken this claim.
+bool is_counted_violation(const SweepClaim& claim);
+// Whether a claim lacks runs in a cell with violations, which end their runs early.
+bool is_left_by_violations(const SweepClaim& claim, const SweepResult& result);
 // Says how many of the held or violated runs have this failure: "12 of 10,000 runs (95 % interval
 // 0.06 % to 0.21 %)". A grid gets no interval.
 std::string failure_share_text(const FailureKind& kind, const SweepResult& result);
@@ -27,8 +36,8 @@ std::string safe_cells_sentence(const SweepResult& result);
 ResultTable safety_map(const SweepResult& result);
 // Returns each note on the scenarios once; see distinct_notes().
 std::vector<Note> notes_of_cells(const SweepPlan& plan);
-// Returns the caveats to the claim, such as checks that no run decided, faults that met no request,
-// and inconclusive runs.
+// Returns what the headline leaves out: open claims, runs that were left out, checks that no run
+// decided, and faults that met no request.
 std::vector<Note> reservations(const SweepResult& result);
 // Says where the faults came from, and how many of each kind have fired.
 std::string faults_text(const SweepResult& result);
@@ -54,8 +63,6 @@ ResultTable cell_table(const SweepResult& result, std::optional<std::size_t> ful
 ResultTable metric_table(const SweepResult& result, std::size_t max_cells);
 // Returns a column for each metric of the plan.
 ResultRow metric_columns(const SweepPlan& plan, const CellTotals& cell);
-// Describes the outcome of a corpus entry.
-std::string to_text(const CorpusCase& each);
 // Says how far a sweep came and why it stopped: "40 of 100: time ran out". Returns an empty string
 // if it ended because all runs were done.
 std::string early_stop_text(const SweepPart& part);

@@ -86,7 +86,7 @@ struct FailingSeed {
 std::optional<FailingSeed> record_failure(const LoadedPlan& loaded, const FailureKind& kind,
                                           const ResultDirectory& directory) try {
   const GracePeriod grace;
-  Scenario scenario = loaded.scenario(kind.cell, kind.first.seed);
+  Scenario scenario = loaded.scenario(kind.cell, kind.first.seed, kind.first.variant);
   RecordedRun recorded =
       record_run(scenario, failure_options(loaded.plan), directory, failure_folder(kind) + "/");
   return FailingSeed{std::move(scenario), std::move(recorded)};

@@ -71,10 +71,10 @@ class MaelstromCheck final : public RunCheck, public OperationListener {
     } else if (!sentence.empty()) {
       cannot_judge({"consistency_undecided", sentence.text()});
     } else if (is_eventual(options_.workload) && run_.status.is_cut_short) {
-      undecided(cut_short_at());
+      cut_short();
     } else if (is_eventual(options_.workload) && (updates_ == 0 || !reading_)) {
-      undecided(reading_ ? Note("no_update_succeeded", "no update succeeded")
-                         : Note("no_final_reads", "the run ended without final reads"));
+      starve(reading_ ? Note("no_update_succeeded", "no update succeeded")
+                      : Note("no_final_reads", "the run ended without final reads"));
     }
   }
 

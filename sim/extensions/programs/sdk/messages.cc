@@ -96,9 +96,10 @@ std::optional<BrokenRule> apply_assertion(const Value& body, const KnownFailures
   return failed_assertion(tally, body);
 }
 
-// Python's json.dumps() writes NaN and Infinity, which JSON lacks. They become texts.
+// Python's json.dumps() writes NaN and Infinity, and the SDK for C++ nan and inf. JSON lacks them,
+// so they become texts.
 std::string with_quoted_non_numbers(std::string_view text) {
-  static const Regex string_or_non_number(R"("(?:[^"\\]|\\.)*"|(NaN|-?Infinity))");
+  static const Regex string_or_non_number(R"("(?:[^"\\]|\\.)*"|(-?(?i:nan|inf(?:inity)?)))");
   std::string out;
   while (const auto found = string_or_non_number.search(text)) {
     const std::string_view match = (*found)[0], quote = (*found)[1].empty() ? "" : "\"";
@@ -137,12 +138,15 @@ std::optional<BrokenRule> apply_sdk_messages(std::span<const SdkMessage> message
                                              ProgramTallies& tallies) {
   std::vector<Fact>& facts = context.effects->facts_ahead;
   std::size_t events_added = 0;
-  for (const auto& [text, output_before, facts_before] : messages) {
+  for (const auto& [text, output_before, facts_before, is_unfinished] : messages) {
     const std::optional<Value> message = parse_sdk_message(text);
     if (!message) return unreadable_message("each line must be one JSON object", text);
     for (const Value& body : message->children) {
       if (body.key == "antithesis_assert") {
         if (auto broken = apply_assertion(body, settings.known_failures, tallies)) return broken;
+      } else if (body.key == "assert_type" || body.find("assert_type") != nullptr) {
+        return unreadable_message(R"(an assertion belongs under the key "antithesis_assert")",
+                                  text);
       } else if (body.key == stop_faults_event && !stopped_time(get(body, "seconds").text)) {
         return unreadable_message("$ANTITHESIS_STOP_FAULTS takes a number of seconds", text);
       } else if (!body.key.starts_with("antithesis_") ||

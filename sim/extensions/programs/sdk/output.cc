@@ -41,6 +41,16 @@ void SdkMessages::add(std::int64_t stream, std::string_view bytes, std::size_t o
   if (left > longest_message) messages_.push_back({"a line of over 64 MiB", output_before});
 }
 
+std::vector<SdkMessage> SdkMessages::take() {
+  constexpr std::size_t longest_quote = 400;
+  for (const auto& [stream, text] : unfinished_by_stream_) {
+    if (text.find_first_not_of(" \t\r") == std::string::npos) continue;
+    messages_.push_back({.text = text.substr(0, longest_quote), .is_unfinished = true});
+    break;
+  }
+  return std::exchange(messages_, {});
+}
+
 SdkFolder::SdkFolder() {
   std::error_code error;
   const auto parent = std::filesystem::absolute(std::filesystem::temp_directory_path(error), error);

@@ -22,6 +22,7 @@ struct SdkMessage {
   // bytes of output, whose lines have stated so many facts.
   std::size_t output_before = 0;
   std::size_t facts_before = 0;
+  bool is_unfinished = false;  // This is only the beginning of a line.
 };
 
 // Joins writes into messages. A message is a line, which may come in pieces.
@@ -29,7 +30,8 @@ class SdkMessages {
  public:
   // The pieces of different streams never mix. An endless line becomes a message that is no JSON.
   void add(std::int64_t stream, std::string_view bytes, std::size_t output_before = 0);
-  std::vector<SdkMessage> take() { return std::exchange(messages_, {}); }
+  // Returns the new messages. While a line is unfinished, its beginning follows them each time.
+  std::vector<SdkMessage> take();
 
  private:
   std::map<std::int64_t, std::string> unfinished_by_stream_;

@@ -51,6 +51,7 @@ class ServerChannel final : public Channel {
     const Value event = parsed(line);
     const std::string& kind = get(event, "event").text;
     answer_.clear();
+    tells_of_kill_ = false;
     if (kind == "hello") return answer_ = R"({"protocol":1,"name":"server"})";
     if (kind == "crash") {
       answer_ = incarnation_->cache();
@@ -88,6 +89,7 @@ class ServerChannel final : public Channel {
     }
     return messages;
   }
+  bool tells_of_kill() const override { return tells_of_kill_; }
   HostedIncarnation* hosted() override { return incarnation_ ? &*incarnation_ : nullptr; }
   std::string_view log() const override { return {}; }
 
@@ -170,6 +172,7 @@ class ServerChannel final : public Channel {
     w.member("ended", ending);
     if (error.exit_status == 0) w.member("succeeded", true);
     if (error.has_segfaulted()) w.member("segfault", true);
+    tells_of_kill_ = error.may_be_killed() && !incarnation_->is_stopping();
     w.member("last_words", words.empty() ? error.quote : words);
     return output;
   }
@@ -339,6 +342,7 @@ class ServerChannel final : public Channel {
   // For each fact of the last answer, this says where its line ends in the output of that step.
   std::vector<std::size_t> fact_line_ends_;
   std::string answer_;
+  bool tells_of_kill_ = false;
   CommandRunner commands_;
   std::map<std::size_t, std::int64_t> streams_of_lines_;  // See Stepper::take_streams_of_lines().
 };

@@ -11,7 +11,7 @@
 #include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/last_words.h"
 #include "sim/extensions/programs/line.h"
-#include "sim/extensions/programs/regex.h"
+#include "sim/extensions/programs/templates/test_reports.h"
 
 namespace ballast::external {
 namespace {
@@ -24,22 +24,31 @@ std::int64_t number_of(const StartCommand& start) {
   return static_cast<std::int64_t>(start.request.sequence);
 }
 
-// The last line of a test framework only counts the failures. So this reads the lines with which
-// pytest, unittest, go test, cargo test and TAP name each of them.
-std::optional<std::string> failed_test_in(std::string_view line) {
-  static const Regex failure(R"(^(?:(?:FAILED|ERROR) \S+\.py\S*|(?:FAIL|ERROR): \w+ \([\w.]+\))"
-                             R"(|--- FAIL: \S+|test \S+ \.\.\. FAILED|not ok \d+.*))");
-  const auto found = failure.search(line);
-  return found ? std::optional(excerpt((*found)[0])) : std::nullopt;
+// A shell passes the death of its child on as 128 plus the number of the signal.
+bool has_died_of_signal(int status) {
+  constexpr int last_signal = 31;
+  return !WIFEXITED(status) ||
+         (WEXITSTATUS(status) > 128 && WEXITSTATUS(status) <= 128 + last_signal);
 }
 
+// Returns each failure that the end of a command shows. A death by a signal has no name.
 std::vector<FailureName> failures_of(const CommandEnd& end) {
+  const int status = static_cast<int>(end.status);
+  const std::string& command = end.start.command;
+  if (has_died_of_signal(status)) return {};
+  if (end.failed_tests.empty()) return {FailureName::of_exit(command, end.last_words)};
   std::vector<FailureName> names;
   for (const std::string& test : end.failed_tests) {
-    FailureName& name = names.emplace_back(FailureName::of_exit(end.start.command, test));
+    FailureName& name = names.emplace_back(FailureName::of_exit(command, test));
     name.suggested_entry = name.exact;  // The numbers in a test's name tell it from other tests.
   }
-  if (names.empty()) names.push_back(FailureName::of_exit(end.start.command, end.last_words));
+  if (!end.words_after_tests.empty()) {
+    names.push_back(FailureName::of_exit(command, end.words_after_tests));
+  } else if (!is_exit_code_of_tests(WEXITSTATUS(status), end.failed_tests.size())) {
+    FailureName& name = names.emplace_back(
+        FailureName::of_exit(command, formatted("(exit code {})", WEXITSTATUS(status))));
+    name.suggested_entry = name.exact;
+  }
   return names;
 }
 
@@ -116,7 +125,12 @@ void state_end(const CommandEnd& end, const KnownFailures& known, ProgramTallies
                            .passes = outcome == Completion::ok,
                            .failures = outcome == Completion::fail});
   if (outcome != Completion::fail) return;
-  for (const FailureName& name : failures_of(end)) {
+  const std::vector<FailureName> names = failures_of(end);
+  if (names.empty() && !effects.broken_rule) {
+    effects.broken_rule =
+        rule_for_failure(end, {FailureName::of_exit(end.start.command, end.last_words).exact, ""});
+  }
+  for (const FailureName& name : names) {
     if (!known.set_aside(name, tallies) && !effects.broken_rule)
       effects.broken_rule = rule_for_failure(end, name);
   }
@@ -163,6 +177,8 @@ void CommandRunner::read_report(std::string_view line) {
   if (status == 0) return survived.insert(denied.begin(), denied.end());
   end.failed_tests.assign(failed_tests.begin(), failed_tests.end());
   end.last_words = last_words(joined(std::vector(lines.begin(), lines.end()), "\n") + '\n');
+  if (!failed_tests.empty())
+    end.words_after_tests = words_after_report({lines.begin(), lines.end()});
   std::vector<std::string> suspects;
   for (const std::string& gap : denied) {
     if (gap == another_process || !survived.contains(gap) || blames_gap(end.last_words))

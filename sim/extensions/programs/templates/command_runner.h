@@ -47,10 +47,11 @@ struct CommandEnd {
   bool was_killed = false;  // The composer or a stop of the node has sent a signal.
   std::string last_words;
   std::vector<std::string> failed_tests;  // A test framework has named these in the output.
+  std::string words_after_tests;          // See words_after_report().
   std::string last_lines;
   std::string excuse;  // This names what Ballast has denied the node, and so may explain a failure.
-  BALLAST_DESCRIBE(CommandEnd, start, status, was_killed, last_words, failed_tests, last_lines,
-                   excuse);
+  BALLAST_DESCRIBE(CommandEnd, start, status, was_killed, last_words, failed_tests,
+                   words_after_tests, last_lines, excuse);
 };
 
 // --- The node's side -----------------------------------------------------------------------------

@@ -3,10 +3,13 @@
 // An eventually_ command kills the running commands. A finally_ command needs them all to end by
 // themselves; if they do not, an eventually_ command takes its place. The nodes report a command
 // that fails, so this check only says whether the run has shown enough.
+#include <algorithm>
+
 #include "sim/base/text.h"
 #include "sim/extensions/programs/known_failures.h"
 #include "sim/extensions/programs/templates/composer.h"
 #include "sim/output/tallies.h"
+#include "sim/run/findings/program_notes.h"
 #include "sim/run/run_check.h"
 
 namespace ballast::external {
@@ -19,7 +22,11 @@ class FinalCheck final : public RunCheck {
   explicit FinalCheck(const RunView& run) : RunCheck(template_property, run) {}
 
   void extend(RunExtension& extension) override {
-    if (composer_.started_drivers() == 0) return give_up(why_no_driver());
+    if (composer_.started_drivers() == 0) {
+      // Random faults wait for the setup, so only the system can have kept that from ending.
+      const bool is_owed = composer_.stage() != Composer::Stage::drivers;
+      return give_up(why_no_driver(), is_owed ? ClaimState::undecided : ClaimState::starved);
+    }
     extension_ = &extension;
     faults_over_at_ = heal_everything(extension);
     const Composer::Candidate* last =
@@ -29,8 +36,8 @@ class FinalCheck final : public RunCheck {
   }
 
   void finish() override {
-    if (run_.status.is_cut_short) give_up(cut_short_at());
-    if (composer_.successful_drivers() == 0)
+    if (run_.status.is_cut_short) give_up(cut_short_at(run_.world.now()), ClaimState::undecided);
+    if (composer_.successful_drivers() == 0 && !(has_final_passed_ && has_passed_assertion()))
       give_up(
           {"no_driver_succeeded", "no driver succeeded; if they need longer, raise the duration"});
     if (composer_.unplayed_starts() > 0 && !run_.status.is_cut_short)
@@ -46,9 +53,16 @@ class FinalCheck final : public RunCheck {
   // Returns composer_ for changes, which a check may make only within extend().
   Composer& steering() { return static_cast<Composer&>(extension_->driver()); }
 
-  void give_up(const Note& why) {
+  void give_up(const Note& why, ClaimState state = ClaimState::starved) {
     has_given_up_ = true;
-    undecided(why);
+    doubt(state, why);
+  }
+
+  // Some drivers run until they are killed, and show their work only in assertions.
+  bool has_passed_assertion() const {
+    return std::ranges::any_of(program_remarks(run_).tallies.assertions, [](const auto& each) {
+      return each.passes > 0 && each.kind != AssertionKind::never_logs;
+    });
   }
 
   Note why_no_driver() const {
@@ -72,12 +86,12 @@ class FinalCheck final : public RunCheck {
     return false;
   }
 
-  bool await_idle() {
-    return run_until([&] { return composer_.running_command().empty(); }, timeout_);
+  bool await_idle(Duration patience) {
+    return run_until([&] { return composer_.running_command().empty(); }, patience);
   }
 
   // The command may be slow, or the system may hang. No other run can make up for that.
-  void report_timeout() {
+  void report_timeout(Duration patience) {
     if (run_.status.is_stopped) return;
     const std::string command = steering().set_hangs_aside();
     if (command.empty()) return;
@@ -86,13 +100,14 @@ class FinalCheck final : public RunCheck {
         {"command_timed_out",
          formatted("{} did not end within {} without faults; if it is only slow, raise "
                    "workload.timeout; {}",
-                   command, timeout_, set_aside_advice(FailureName::of_hang(command).exact))});
+                   command, patience, set_aside_advice(FailureName::of_hang(command).exact))});
   }
 
   // Lets the running commands end. Returns the command that may follow them, or null.
   const Composer::Candidate* await_commands(const Composer::Candidate* finally) {
     const Composer::Candidate* eventually = composer_.choose({CommandKind::eventually});
-    if (!await_idle()) report_timeout();
+    if (!await_idle(timeout_) && !(eventually != nullptr && has_passed_assertion()))
+      report_timeout(timeout_);
     if (run_.status.is_stopped) return nullptr;
     const std::string unended = composer_.killed_command().empty() ? composer_.running_command()
                                                                    : composer_.killed_command();
@@ -108,18 +123,24 @@ class FinalCheck final : public RunCheck {
 
   void run_final(const Composer::Candidate& command) {
     World& world = extension_->take_over();
-    if (const std::optional<Note> why = why_not_healed()) return give_up(*why);
+    if (const std::optional<Note> why = why_not_healed()) return give_up(*why, ClaimState::exempt);
     steering().kill_all(world);
-    if (!await_idle() && !run_.status.is_stopped)
+    if (!await_idle(timeout_) && !run_.status.is_stopped)
       return give_up(
-          {"final_never_succeeded", composer_.running_command() + " could not be killed"});
+          {"final_never_succeeded", composer_.running_command() + " could not be killed"},
+          ClaimState::undecided);
     run_until([&] { return composer_.are_nodes_back(world); }, timeout_);
     // The servers get time to notice that their peers are back.
     run_until([] { return false; }, inactivity_timeout_of(run_.scenario));
     if (run_.status.is_stopped) return;
     const std::uint64_t earlier_successes = composer_.successes();
-    if (steering().start_alone(command, world) && !await_idle()) report_timeout();
-    if (composer_.successes() == earlier_successes && !has_given_up_ && !run_.status.is_stopped)
+    // A final command may wait for a slow recovery, and has no later chance.
+    constexpr std::int64_t timeouts_for_final_command = 10;
+    const Duration patience = std::min(timeout_, Duration::max() / timeouts_for_final_command) *
+                              timeouts_for_final_command;
+    if (steering().start_alone(command, world) && !await_idle(patience)) report_timeout(patience);
+    has_final_passed_ = composer_.successes() > earlier_successes;
+    if (!has_final_passed_ && !has_given_up_ && !run_.status.is_stopped)
       give_up({"final_never_succeeded",
                formatted("{} failed in a known way, or its node ended", command.name)});
   }
@@ -129,6 +150,7 @@ class FinalCheck final : public RunCheck {
   RunExtension* extension_ = nullptr;
   Time faults_over_at_;
   bool has_given_up_ = false;
+  bool has_final_passed_ = false;
 };
 
 std::unique_ptr<RunCheck> make_final_check(const RunView& run) {

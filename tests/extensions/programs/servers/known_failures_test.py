@@ -25,7 +25,7 @@ class KnownFailures(ServerCase):
         known = []
         for _ in range(5):
             text = self.play(scenario, 1, known_failures=known)
-            known.append(self.require_violation("assertion")["known_as"])
+            known.append(self.summary()["violations"][0]["known_as"])
             self.assertIn(f'"known_failures": {json.dumps(known[-1:])}', text)
         self.sweep(scenario, 3, 0, known_failures=[*known, "assertion: gone"],
                    options="--profile none")
@@ -35,7 +35,7 @@ class KnownFailures(ServerCase):
             "assertion: warning": 6, "assertion: race": 6, "last words: fatal: slot * at *": 6})
 
     def test_an_entry_matches_the_whole_name(self):
-        for entry, code in (("exit of serial_driver_x", 0), ("exit of *: Type*7", 0),
+        for entry, code in (("exit of serial_driver_x", 1), ("exit of *: Type*7", 0),
                             ("exit of serial", 1),
                             ("exit of serial_driver_x: KeyError*", 1), ("assertion: *", 1)):
             self.play(flaky("TypeError: 17"), code, known_failures=[entry])

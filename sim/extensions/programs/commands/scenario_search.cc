@@ -1,0 +1,47 @@
+#include "sim/extensions/programs/commands/scenario_search.h"
+
+#include <filesystem>
+
+#include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
+#include "sim/scenario/read_file.h"
+#include "sim/stored/upgrade.h"
+
+namespace ballast::external {
+namespace {
+
+namespace fs = std::filesystem;
+
+bool is_scenario_named(std::string_view name, const fs::path& file) {
+  if (file.extension() != ".json") return false;
+  const std::string text = read_file(file).text;
+  if (text.find("\"nodes\"") == std::string::npos || is_stored_scenario(file.string(), text))
+    return false;
+  Problems ignored;
+  const Value scenario = parse_limited_json(text, file.string(), ignored).value_or(Value{});
+  const Value* own_name = scenario.find("name");
+  return names_program(scenario) && name == (own_name ? own_name->text : file.stem().string());
+}
+
+}  // namespace
+
+std::string find_scenario_named(std::string_view name, const std::string& folder) {
+  // The working directory may be a whole home directory.
+  constexpr int max_depth = 4;
+  for (const std::string& top : {folder, std::string(".")}) {
+    std::error_code error;
+    fs::recursive_directory_iterator each(top, fs::directory_options::skip_permission_denied,
+                                          error);
+    for (; !error && each != fs::end(each); each.increment(error)) {
+      std::error_code ignored;
+      const std::string own_name = each->path().filename();
+      if (own_name.starts_with('.') || own_name == "results" || each.depth() >= max_depth)
+        each.disable_recursion_pending();
+      if (each->is_regular_file(ignored) && is_scenario_named(name, each->path()))
+        return each->path().lexically_normal();
+    }
+  }
+  return {};
+}
+
+}  // namespace ballast::external

@@ -1,0 +1,32 @@
+// Metrics say what the clients saw, so they miss whatever happens while no client runs.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "sim/run/run_view.h"
+
+namespace ballast {
+
+class AbsentClients {
+ public:
+  explicit AbsentClients(const RunView& run) : run_(run) {}
+
+  // Only faults stop and start clients.
+  void after_faults();
+  // Returns why a bound may have been met only because nobody asked: the clients have not come
+  // back, or another fault has come in their absence. Call this at the end of the duration.
+  std::optional<Note> why_blind() const;
+
+ private:
+  struct Absence {
+    Time from;
+    Time to = Time::max();
+  };
+  bool has_other_fault_in(const Absence& absence) const;
+
+  const RunView run_;
+  std::vector<Absence> absences_;
+};
+
+}  // namespace ballast
