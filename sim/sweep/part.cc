@@ -41,11 +41,14 @@ std::string refusal_of_other_version(const std::string& text) {
   const Value part = parse_json(text, "", ignored).value_or(Value{});
   const Value* const plan = part.find("plan");
   const Value* const tool = plan == nullptr ? nullptr : plan->find("tool");
-  if (tool == nullptr || tool->text == tool_version()) return {};
+  const Value* const format = part.find("format");
+  if (tool == nullptr || format == nullptr) return {};
+  const std::string own_format = std::to_string(present_formats.sweep);
+  if (tool->text == tool_version() && format->text == own_format) return {};
   return formatted(
-      "made by {}, and only that version can merge or resume it; this is {}, which "
-      "can still replay its failures",
-      visible(tool->text), tool_version());
+      "made by {} with format {}, and only that version can merge or resume it; this is {} with "
+      "format {}, which can still replay its failures",
+      visible(tool->text), visible(format->text), tool_version(), own_format);
 }
 
 std::optional<SweepPart> read_part(const std::string& text, const std::string& name,

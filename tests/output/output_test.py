@@ -348,7 +348,8 @@ class Names(OutputCase):
             self.assertEqual({len(row) for row in rows}, {len(rows[0])})
             self.assertFalse([cell for row in rows for cell in row if cell[:1] in ("=", "@")])
         suite = xml.etree.ElementTree.parse(self.folder / "sweep/junit.xml").getroot()
-        self.assertEqual(len(suite.findall(".//testcase")), 4)
+        subjects = {case.get("classname") for case in suite.findall(".//testcase")}
+        self.assertEqual(len(subjects - {"sweep"}), 4)
 
     def run_script(self, *command):
         """Runs a script of --emit with an engine that runs every job at once."""

@@ -8,12 +8,10 @@ import pytest
 
 import simulator
 from shapes import scenario_keys, shape_of
-from store import store_models
+from store import NEWEST, store_models
 
 pytestmark = [pytest.mark.gate, pytest.mark.needs("balancing")]
 
-NEWEST = max((simulator.ROOT / "tests/stored/versions").iterdir(),
-             key=lambda path: [int(each) for each in path.name.replace("-", ".").split(".")])
 ADVICE = "add a migration, and store a new version; see sim/stored/README.md"
 
 

@@ -8,8 +8,11 @@ import pathlib
 import shutil
 import subprocess
 import sys
+import tempfile
 
 INPUTS = pathlib.Path(__file__).resolve().parent / "inputs"
+NEWEST = max(INPUTS.with_name("versions").iterdir(),
+             key=lambda path: [int(each) for each in path.name.replace("-", ".").split(".")])
 
 MODELS = {
     "run_raft": "run raft.json",
@@ -82,6 +85,10 @@ def drop_unread_files(folder):
 
 if __name__ == "__main__":
     binary, version = map(pathlib.Path.resolve, map(pathlib.Path, sys.argv[1:3]))
-    store_models(binary, version / "models")
-    store_service(binary, version / "service")
-    drop_unread_files(version)
+    # Within the source tree, a sweep would find the project's own corpus.
+    with tempfile.TemporaryDirectory() as name:
+        results = pathlib.Path(name) / "results"
+        store_models(binary, results / "models")
+        store_service(binary, results / "service")
+        drop_unread_files(results)
+        shutil.copytree(results, version)

@@ -7,7 +7,7 @@ import pytest
 
 from notes import notes_in, require_note
 from simulator import ROOT, ballast, merge_refusals, refusal
-from store import SERVICE_FIX, SYSTEM_PATH, without_line
+from store import NEWEST, SERVICE_FIX, SYSTEM_PATH, without_line
 
 pytestmark = [pytest.mark.gate, pytest.mark.needs("balancing", "epaxos", "observability",
                                                   "histories")]
@@ -145,7 +145,7 @@ def test_a_shrunk_scenario_is_violated_again(scenario):
 def test_a_part_needs_the_version_that_has_written_it(part, folder):
     tool = json.loads((part / "part.json").read_text())["plan"]["tool"]
     parts = [part, part.with_name("part2")]
-    if ballast("--version").stdout.startswith(tool + " "):
+    if part.parents[1] == NEWEST and ballast("--version").stdout.startswith(tool + " "):
         assert data("merge", *parts, "--out", "out")["runs"] == 2
         return
     assert merge_refusals(*parts) == [("different_version", str(each)) for each in parts]

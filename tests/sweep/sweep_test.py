@@ -15,7 +15,7 @@ import pytest
 
 import commands
 from commands import Case
-from notes import missed_goals
+from notes import missed_goals, require_note
 from simulator import BALLAST, ROOT, merge_refusals, refusal, require_error, wait_for_file
 
 pytestmark = [pytest.mark.gate, pytest.mark.heavy]
@@ -209,7 +209,7 @@ class Verdicts(SweepCase):
         self.assertEqual(self.summary()["inconclusive"], 3)
         self.assertNotRegex(self.summary()["claim"], r"\d")
 
-    def test_a_hard_history_gets_the_whole_budget_only_from_the_printed_command(self):
+    def test_a_hard_history_gets_the_whole_budget_in_a_second_attempt(self):
         (self.folder / "hard.json").write_text(json.dumps({
             "nodes": {"server": {"count": 3, "algorithm": "raft",
                                  "config": {"machine": "counter", "deduplicate": False}}},
@@ -218,13 +218,11 @@ class Verdicts(SweepCase):
                          "operations": {"read": 1, "add": 10}, "timeout": "100ms",
                          "retry_after": "50ms"}}))
 
-        def budget_in(text):
-            return int(re.search(r"budget\s+of\s+([\d,]+)", text)[1].replace(",", ""))
+        # With the smaller budget of a first attempt, some of these searches would end undecided.
         swept = self.sweep("hard.json", "--profile", "default", "--seeds", "1..80",
-                           "--shrink", "0s", code=None)
-        single = self.ballast(*re.search(r"ballast (run .*)", swept)[1].split(), code=None)
-        self.assertLess(budget_in(swept), 1_000_000)
-        self.assertTrue(single.returncode != 2 or budget_in(single.stdout) == 2_000_000)
+                           "--shrink", "0s", "--out", "out", code=None)
+        self.assertLessEqual(set(re.findall(r"budget\s+of\s+([\d,]+)", swept)), {"2,000,000"})
+        self.assertEqual(self.summary()["runs"], 80)
 
     def test_an_outage_just_beyond_a_round_number_is_in_the_next_range(self):
         self.sweep(self.small, "--seeds", "1..3", "--out", "out", "--set", "duration=30s",
@@ -255,10 +253,8 @@ class Verdicts(SweepCase):
         self.sweep("bug.json", "--seeds", "1..9", "--expect", "violation")
         for option, code, unmet, met in [("--expect=violation", 1, "small.json", "bug.json"),
                                          ("--set=bug=none", 2, "bug.json", "small.json")]:
-            shown = self.sweep("bug.json", self.small, "--seeds", "1..9", option, code=code)
-            # The line below the verdict names the file.
-            remark = re.search(r"(?m)^(?:VIOLATED|INCONCLUSIVE|HELD) .*\n(.*)", shown)[1]
-            self.assertIn(unmet, remark)
+            self.sweep("bug.json", self.small, "--seeds", "1..9", option, "--out", "out", code=code)
+            remark = require_note(self.summary(), "not_as_expected", unmet)["message"]
             self.assertNotIn(met, remark)
 
 
@@ -468,22 +464,24 @@ class Interruption(SweepCase):
 
 
 class Ci(SweepCase):
-    def test_junit_is_xml_with_a_case_for_each_cell(self):
-        name = 'a <b> & "c" ä'
-        self.write("odd.json", json.dumps({**commands.SMALL, "name": name}))
-        self.sweep("odd.json", "bug.json", "--seeds", "1..9", "--out", "wanted")
-        suites = xml.etree.ElementTree.parse(self.folder / "wanted/junit.xml").getroot()
-        self.assertEqual((suites.get("tests"), suites.get("failures")), ("2", "0"))
-        bug = json.loads((self.folder / "bug.json").read_text())
-        self.write("bug.json", json.dumps({**bug, "expect": None}))
-        self.sweep("odd.json", "bug.json", "--seeds", "1..9", "--out", "out", code=1)
-        suites = xml.etree.ElementTree.parse(self.folder / "out/junit.xml").getroot()
-        self.assertEqual((suites.get("tests"), suites.get("failures")), ("2", "1"))
-        failure, = suites.findall(".//failure")
+    def test_junit_is_xml_with_a_case_for_each_claim(self):
+        def cases(*words, code):
+            self.sweep(*words, "--seeds", "1..9", "--out", "out", code=code)
+            suites = xml.etree.ElementTree.parse(self.folder / "out/junit.xml").getroot()
+            found = {(each.get("classname"), each.get("name")): each
+                     for each in suites.findall(".//testcase")}
+            self.assertEqual(int(suites.get("tests")), len(found))
+            return found
+
+        odd = 'a <b> & "c" ä.json'
+        self.write(odd, json.dumps({**commands.SMALL, "expect": {"p50": "<9s"}}))
+        passed = cases(odd, "bug.json", code=0)
+        self.assertLessEqual({(odd, "bound p50"), (odd, "check linearizable")}, set(passed))
+        self.assertEqual([key for key, case in passed.items() if len(case)], [])
+        failed = cases(odd, "bug.json", "--set", "expect=null", code=1)
+        failure, = failed["bug.json", "check vote_once_per_term"]
+        self.assertEqual(failure.tag, "failure")
         self.assertIn("ballast run bug.json --seed ", failure.text)
-        self.sweep("odd.json", "--seeds", "1..2", "--out", "one")
-        case, = xml.etree.ElementTree.parse(self.folder / "one/junit.xml").findall(".//testcase")
-        self.assertEqual(case.get("name"), name)
 
     def test_github_gets_annotations_and_a_summary(self):
         github = {"GITHUB_ACTIONS": "true", "GITHUB_STEP_SUMMARY": str(self.folder / "step.md")}

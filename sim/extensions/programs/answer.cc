@@ -493,7 +493,7 @@ Value apply_answer(std::string_view line, const AnsweringNode& node) {
   }
   for (const char* key :
        {"log", "goals", "voters", "forbidden", "report", "ended", "stopped", "succeeded",
-        "segfault", "last_words", "refused", "real_change", "command_ends"}) {
+        "segfault", "signal", "last_words", "refused", "real_change", "command_ends"}) {
     if (node.is_hosted) object.take(key);
   }
   object.finish();

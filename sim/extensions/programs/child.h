@@ -45,6 +45,12 @@ struct ProgramError {
   bool has_stopped_cleanly() const;
 };
 
+// A shell passes the death of its child on as 128 plus the number of the signal.
+constexpr bool is_exit_code_of_signal(int code) {
+  constexpr int last_signal = 31;
+  return code > 128 && code <= 128 + last_signal;
+}
+
 constexpr StepRule program_ended{"program_ended", "the program ended"};
 // This code is also a property, so that a scenario which expects an assertion does not pass by it.
 constexpr StepRule server_ended{"server_ended", "the server ended"};

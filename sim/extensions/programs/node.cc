@@ -661,8 +661,8 @@ class ProgramNode final : public Process, private ProgramView {
     if (ended == nullptr) return note_joining();
     const std::string& words = get(answer, "last_words").text;
     const FailureName failure = FailureName::of_server_end(words);
-    // The last words before a wild pointer do not name it.
-    const bool is_crash = answer.find("segfault") != nullptr;
+    // The last words before a signal need not name its cause.
+    const bool is_crash = answer.find("signal") != nullptr;
     if (answer.find("stopped") == nullptr && !accept_end_of_outsider(answer, context) &&
         !server()->restart && !accept_giving_up(answer, context.monotonic) &&
         (is_crash || !set_aside(failure))) {

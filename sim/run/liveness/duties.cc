@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/run/liveness/fault_model.h"
 #include "sim/run/liveness/liveness.h"
 #include "sim/run/round_trip.h"
 #include "sim/run/usage.h"
@@ -76,7 +77,10 @@ class BackgroundWorkWait {
                        "the healed nodes have lost their quorum through a change of membership",
                        ClaimState::exempt);
       for (const UnfinishedDuty& each : unfinished_duties_) {
-        if (each.remaining_work.amount >= each.amount_before_wait) return report_violation(each);
+        if (each.remaining_work.amount < each.amount_before_wait) continue;
+        const std::optional<Note> why = fault_outside_model_of(each.remaining_work.node, run_);
+        if (!why) return report_violation(each);
+        return give_up("outside_fault_model", why->message, ClaimState::exempt);
       }
     }
   }

@@ -3,9 +3,8 @@
 //   1. It heals a random quorum (core.h), and slows the clients down.
 //   2. It waits until new requests have been answered: a few in all, and one of each class that the
 //      clients ask for (request_classes.h). Each sign of progress renews the deadline.
-//   3. If the deadline passes, it reports a violation, unless an excuse applies (excuses.cc). If
-//   the
-//      quorum was only a guess, it first heals all nodes and waits again.
+//   3. If the deadline passes, it reports a violation, unless an excuse applies (excuses.cc).
+//      If the quorum was only a guess, it first heals all nodes and waits again.
 //   4. Otherwise it waits for the background duties of the nodes (duties.h).
 //
 // Decision 0027 says why the check watches the scenario's own clients, and sends no probe.
@@ -134,7 +133,6 @@ class CoreLiveness final : public RunCheck, public OperationListener {
       heal(core_.nodes, server_count_, /*may_unhealed_disrupt=*/false, *world_);
       reduce_load();
     }
-    if (run_.injector.has_left_fault_model()) return;
     if (const auto excuse = await_duties(run_, extension, core_, fault_tolerances_))
       doubt(excuse->state, excuse->why);
   }

@@ -27,7 +27,7 @@ std::string github_annotations(const SweepResult& result) {
   std::size_t annotation_count = 0;
   std::set<std::string> files_with_new_violations;
   for (const SweepClaim& each : result.claims()) {
-    if (each.passes()) continue;
+    if (each.passes() || is_left_by_violations(each, result)) continue;
     const std::string file = each.cell ? result.plan().cells[*each.cell].file
                              : each.kind == ClaimKind::kept_failure ? each.name
                                                                     : "sweep";

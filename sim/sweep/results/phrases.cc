@@ -332,6 +332,7 @@ std::string headline_claim(const SweepResult& result) {
   if (failures.empty()) {
     const std::string unmet = unmet_claims_text(result);
     if (unmet.empty()) return failure_probability_claim(result);
+    if (result.sum().conclusive_runs() == 0) return unmet;
     failures = unmet + "; ";
   }
   return formatted(

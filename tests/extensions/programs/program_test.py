@@ -176,15 +176,14 @@ class Mistakes(Case):
                 pattern = re.escape(words).replace("…", "[A-Za-z ]+")
                 self.assertRegex(" ".join(said.split()), rf"^[^:]* 2: {pattern}$")
 
-    def test_the_ways_to_end(self):
-        for log, end, values in [
-                ("log\nAssertion failed.", "kill -9 $$",
-                 ["Killed", ": Assertion failed.", "memory"]),
-                ("", "sleep 99 & exit 3", [" 3"])]:
-            with self.subTest(end):
-                self.canned(log.encode(), on_boot="cat answer >&2; " + end)
-                self.play(1)
-                require_violation("out", "assertion", *values, code="program_ended")
+    def test_a_program_ends_although_its_child_lives_on(self):
+        self.canned(on_boot="sleep 99 & exit 3")
+        self.play(1)
+        require_violation("out", "assertion", " 3", code="program_ended")
+
+    def test_a_sigkill_accuses_nobody(self):
+        self.canned(b"log\nAssertion failed.", on_boot="cat answer >&2; kill -9 $$")
+        self.play(2, "Killed", ": Assertion failed.", "memory")
 
     def test_last_words_may_differ_in_a_replay(self):
         self.canned(on_boot="echo process $$ gives up >&2; exit 1")

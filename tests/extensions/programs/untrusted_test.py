@@ -281,8 +281,11 @@ class Corpus(Case):
     def test_an_entry_of_another_program_in_the_same_folder_is_skipped(self):
         shutil.copy(self.here / "node/cell.sh", self.here / "node/other.sh")
         (self.here / "node/forgets").unlink()
+        shutil.copy(self.here / "node/cell.json", self.here / "node/old.json")
         self.cell(name="other", program="sh other.sh")
         self.assertEqual(self.result_of_entry(self.SWEEP, 0), "skipped")
+        (self.here / "node/old.json").unlink()
+        self.assertEqual(self.result_of_entry(self.SWEEP, 2), "orphaned")
 
     def test_an_entry_is_no_link(self):
         self.entry.unlink()

@@ -1,5 +1,8 @@
 #include "sim/extensions/programs/servers/server_channel.h"
 
+#include <algorithm>
+#include <csignal>
+
 #include "sim/base/escape.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/consent.h"
@@ -172,6 +175,7 @@ class ServerChannel final : public Channel {
     w.member("ended", ending);
     if (error.exit_status == 0) w.member("succeeded", true);
     if (error.has_segfaulted()) w.member("segfault", true);
+    if (is_exit_code_of_signal(error.exit_status)) w.member("signal", true);
     tells_of_kill_ = error.may_be_killed() && !incarnation_->is_stopping();
     w.member("last_words", words.empty() ? error.quote : words);
     return output;
@@ -208,6 +212,9 @@ class ServerChannel final : public Channel {
     watch_port();
     watch_readiness();
     const std::vector<CommandEnd> ends = commands_.take_ends();
+    tells_of_kill_ |= std::ranges::any_of(ends, [](const CommandEnd& end) {
+      return !end.was_killed && end.exit_code() == 128 + SIGKILL;
+    });
     incarnation_->write_members(w.end_array().key("log").raw(log));
     if (!ends.empty()) write_json(w.key("command_ends"), ends);
     if (!reached_goals_.empty()) write_json(w.key("goals"), std::exchange(reached_goals_, {}));

@@ -24,18 +24,11 @@ std::int64_t number_of(const StartCommand& start) {
   return static_cast<std::int64_t>(start.request.sequence);
 }
 
-// A shell passes the death of its child on as 128 plus the number of the signal.
-bool has_died_of_signal(int status) {
-  constexpr int last_signal = 31;
-  return !WIFEXITED(status) ||
-         (WEXITSTATUS(status) > 128 && WEXITSTATUS(status) <= 128 + last_signal);
-}
-
 // Returns each failure that the end of a command shows. A death by a signal has no name.
 std::vector<FailureName> failures_of(const CommandEnd& end) {
-  const int status = static_cast<int>(end.status);
+  const int code = end.exit_code();
   const std::string& command = end.start.command;
-  if (has_died_of_signal(status)) return {};
+  if (is_exit_code_of_signal(code)) return {};
   if (end.failed_tests.empty()) return {FailureName::of_exit(command, end.last_words)};
   std::vector<FailureName> names;
   for (const std::string& test : end.failed_tests) {
@@ -44,9 +37,9 @@ std::vector<FailureName> failures_of(const CommandEnd& end) {
   }
   if (!end.words_after_tests.empty()) {
     names.push_back(FailureName::of_exit(command, end.words_after_tests));
-  } else if (!is_exit_code_of_tests(WEXITSTATUS(status), end.failed_tests.size())) {
-    FailureName& name = names.emplace_back(
-        FailureName::of_exit(command, formatted("(exit code {})", WEXITSTATUS(status))));
+  } else if (!is_exit_code_of_tests(code, end.failed_tests.size())) {
+    FailureName& name =
+        names.emplace_back(FailureName::of_exit(command, formatted("(exit code {})", code)));
     name.suggested_entry = name.exact;
   }
   return names;
@@ -98,6 +91,11 @@ void write_order(JsonWriter& event, const CommandOrder& order) {
   event.member("path", start->path).member("seed", start->seed).member("events", start->events);
 }
 
+int CommandEnd::exit_code() const {
+  const int word = static_cast<int>(status);
+  return WIFEXITED(word) ? WEXITSTATUS(word) : 128 + WTERMSIG(word);
+}
+
 void state_start(const StartCommand& start, ProgramTallies& tallies, Effects& effects) {
   tallies.add(CommandTally{.command = start.command, .runs = 1});
   // The step has run already, and all that it has stated follows the start.
@@ -113,14 +111,10 @@ void state_end(const CommandEnd& end, const KnownFailures& known, ProgramTallies
     if (!effects.broken_rule) effects.broken_rule = rule_for_unstarted(end);
     return;
   }
-  const int status = static_cast<int>(end.status);
-  const Completion outcome = end.was_killed ? Completion::info
-                             : status == 0  ? Completion::ok
-                                            : Completion::fail;
-  // The result is the exit status as a shell gives it.
-  append(effects.facts_ahead,
-         Returned{end.start.request, outcome,
-                  WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status)});
+  const Completion outcome = end.was_killed    ? Completion::info
+                             : end.status == 0 ? Completion::ok
+                                               : Completion::fail;
+  append(effects.facts_ahead, Returned{end.start.request, outcome, end.exit_code()});
   tallies.add(CommandTally{.command = end.start.command,
                            .passes = outcome == Completion::ok,
                            .failures = outcome == Completion::fail});

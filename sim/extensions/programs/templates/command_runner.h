@@ -50,6 +50,8 @@ struct CommandEnd {
   std::string words_after_tests;          // See words_after_report().
   std::string last_lines;
   std::string excuse;  // This names what Ballast has denied the node, and so may explain a failure.
+  // Returns the status as a shell gives it.
+  int exit_code() const;
   BALLAST_DESCRIBE(CommandEnd, start, status, was_killed, last_words, failed_tests,
                    words_after_tests, last_lines, excuse);
 };

@@ -95,13 +95,13 @@ class Members(ServerCase):
     def test_an_error_is_a_failure_also_after_a_removal(self):
         fails = self.ENDS["before"].replace("_exit(0)", "_exit(1)")
         self.play(cluster(voters="all", before=fails), 1, faults=[command("remove", 2)])
-        self.require_violation("assertion", code="server_ended")
+        self.require_violation("server_ended")
 
     def test_only_a_removed_server_may_end(self):
         self.play(cluster(voters="all", **self.ENDS), 0, faults=[command("remove", 2)])
         require_note(self.summary(), "non_member_ended")
         self.play(cluster(voters="all", **self.ENDS), 1, faults=[command("add_voter", 2)])
-        self.require_violation("assertion", code="server_ended")
+        self.require_violation("server_ended")
 
     def test_a_spare_and_a_removed_node_run_the_command_join(self):
         scenario = cluster(voters=3, join="sh -c 'echo waiting; exec sleep 999'", **self.ENDS)

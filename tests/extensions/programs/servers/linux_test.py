@@ -282,7 +282,7 @@ class Notes(ServerCase):
                 faults = [{"at": crash_at, "crash": 1, "for": "10ms"}] if crash_at else []
                 self.play({"duration": "3s", "nodes": {"s": group}, "faults": faults}, verdict)
                 if verdict == 1:
-                    self.require_violation("assertion", "the id is damaged", code="server_ended")
+                    self.require_violation("server_ended", "the id is damaged")
 
     def test_a_server_that_is_ready_at_once_has_survived_nothing_by_that(self):
         self.logs(server(UNKNOWN_CALL + "time.sleep(0.01); os._exit(1)", ready=True), code=(2, 65))
@@ -300,7 +300,7 @@ class Notes(ServerCase):
         self.logs("""print('FATAL long ago'); time.sleep(1)
 print('INFO no FATAL yet', 'ERROR harmless', sep='\\n')
 print('  12:00 [FATAL] no id'); print('INFO goodbye'); os._exit(1)""", code=1)
-        self.require_violation("assertion", "1: [FATAL] no id", "goodbye", code="server_ended")
+        self.require_violation("server_ended", "1: [FATAL] no id", "goodbye")
 
     def test_the_end_of_a_server_quotes_the_line_that_says_what_went_wrong(self):
         usage = ["Usage:", "  demo [flags]", "", "Flags:", "  --on-error string  the ERROR mode"]
@@ -325,7 +325,7 @@ print('  12:00 [FATAL] no id'); print('INFO goodbye'); os._exit(1)""", code=1)
                           for line in lines]
                 self.logs("\n".join(["print('FATAL harmless', flush=True); time.sleep(1.5)",
                                      *prints, "os._exit(1)"]), code=1)
-                self.require_violation("assertion", cause, code="server_ended")
+                self.require_violation("server_ended", cause)
                 self.assertNotRegex(self.summary()["violations"][0]["sentence"],
                                     "harmless|Flags|ERROR mode")
 

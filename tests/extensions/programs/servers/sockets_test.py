@@ -90,7 +90,7 @@ timed(lambda: create_connection(('8.8.8.8', 53)))""")
 os.setsid(); os.close(1); os.close(2); time.sleep(1)
 print('goodbye', file=open('/var/log/own.log', 'a'), flush=True); os._exit(3)""", code=1),
                          "goodbye")
-        self.require_violation("assertion", "3: goodbye", code="server_ended")
+        self.require_violation("server_ended", "3: goodbye")
 
     def test_a_supervisor_starts_the_server_again(self):
         self.assertEqual(self.logs(server("print(1); time.sleep(20); os.abort()", restart="5s"))

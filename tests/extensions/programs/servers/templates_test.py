@@ -102,7 +102,7 @@ class Commands(TemplateCase):
             scenario = template({"parallel_driver_x": "echo noise\nsleep 9"})
             scenario["nodes"]["tester"]["server"] = f"sh -c 'echo bye; sleep 2 & wait; exit {code}'"
             self.play(scenario, 1)
-            self.require_violation("assertion", code="server_ended", known_as="last words: bye")
+            self.require_violation("server_ended", known_as="last words: bye")
 
     def test_a_template_of_real_files_changes_none(self):
         command = self.folder / "harness/test/v1/main/serial_driver_x"

@@ -55,7 +55,7 @@ assert {format} == 1 or not os.path.exists('format1')"""
         require_note(self.summary(), "unused_files_or_patterns", "versions.new")
         self.sweep(scenario, 4, 1, options="--profile default", check=[{"except": "linearizable"}],
                    faults=[{"at": "1s", "rolling_restart": {"nodes": "s", "version": "new"}}])
-        self.require_violation("assertion", "AssertionError", code="server_ended")
+        self.require_violation("server_ended", "AssertionError")
 
     def test_mistakes_are_refused(self):
         error = self.play_error({"nodes": {"s": group()}}, "wrong_value",

@@ -1,9 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<testsuites tests="26" failures="1" errors="1">
- <testsuite name="ballast sweep" tests="26" failures="1" errors="1">
-  <testcase classname="corpus" name="../../../../../tests/corpus/paxos_promise_not_persisted.repro.json"/>
-  <testcase classname="corpus" name="../../../../../tests/corpus/raft_late_refusal.repro.json"/>
-  <testcase classname="corpus" name="../../../../../tests/corpus/raft_vote_not_persisted.repro.json"/>
+<testsuites tests="23" failures="1" errors="1">
+ <testsuite name="ballast sweep" tests="23" failures="1" errors="1">
   <testcase classname="forgetful.json" name="check agreement"/>
   <testcase classname="forgetful.json" name="check candidate_term_not_in_log"/>
   <testcase classname="forgetful.json" name="check commit_monotonic"/>

@@ -1,9 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<testsuites tests="18" failures="0" errors="0">
- <testsuite name="ballast sweep" tests="18" failures="0" errors="0">
-  <testcase classname="corpus" name="../../../../../tests/corpus/paxos_promise_not_persisted.repro.json"/>
-  <testcase classname="corpus" name="../../../../../tests/corpus/raft_late_refusal.repro.json"/>
-  <testcase classname="corpus" name="../../../../../tests/corpus/raft_vote_not_persisted.repro.json"/>
+<testsuites tests="15" failures="0" errors="0">
+ <testsuite name="ballast sweep" tests="15" failures="0" errors="0">
   <testcase classname="web.json latency=1ms" name="check conservation"/>
   <testcase classname="web.json latency=1ms" name="check healthy_picks"/>
   <testcase classname="web.json latency=1ms" name="check weights_honoured"/>

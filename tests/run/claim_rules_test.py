@@ -1,0 +1,155 @@
+"""Each way in which a claim ends. claims_test.py combines them at random."""
+import json
+import pathlib
+import re
+import shlex
+import sys
+
+import pytest
+
+import simulator
+from claim_cases import asserts, node, shell, template
+from notes import notes_in, require_values
+
+pytestmark = [pytest.mark.gate, pytest.mark.needs("raft")]
+
+RAFT = {"duration": "3s", "nodes": {"db": {"count": 3, "algorithm": "raft"}}, "workload": {}}
+
+
+class Sweeps(simulator.Case):
+    def test_a_bound_is_judged_without_the_random_faults(self):
+        self.sweep(RAFT, 10, 0, expect={"failed": 0})
+        self.assertGreater(self.summary()["faults"], 0)
+        said = self.sweep(RAFT, 10, 3, expect={"p99": "<1ms"})
+        self.assertEqual(self.summary()["missed"], 10)
+        self.command(re.search(r"ballast (run s.json --seed \d+)", said)[1], 3)
+
+    def test_a_cut_changes_no_fault(self):
+        def faults(options):
+            self.play(RAFT, (0, 2), options=f"--profile default --seed {seed} {options}")
+            return json.loads((self.folder / "out/scenario.resolved.json").read_text())["faults"]
+        for seed in range(1, 7):
+            self.assertEqual(faults("--until 1s"), faults(""))
+
+    def test_one_run_that_is_cut_while_it_owes_an_answer_decides(self):
+        self.sweep(RAFT, 20, 2, options="--until 4s")
+        self.assertGreater(self.summary()["held"], 0)
+
+    def test_a_run_that_spends_its_budget_gets_a_larger_one(self):
+        self.play(RAFT, 2, budget={"events": 500})
+        self.sweep(RAFT, 3, 0, options="--profile none", budget={"events": 500})
+        said = self.sweep(RAFT, 3, 2, options="--profile none", budget={"events": 50})
+        command = re.search(r"ballast (run s.json .*megabytes=\d+)", said)[1]
+        reasons = self.command_json(command, 2)["reasons"]
+        simulator.require_entry(reasons, "message", "500", code="event_budget_spent")
+
+    def test_only_runs_with_a_verdict_count_as_enough(self):
+        self.sweep(RAFT, 100, 0)
+        held = self.summary()["held"]
+        self.assertLess(held, 100)
+        self.sweep(RAFT, 100, 0, options=f"--min-runs {held}")
+        self.sweep(RAFT, 100, 2, options=f"--min-runs {held + 1}")
+
+    def test_a_written_fault_outside_the_model_exempts_no_run(self):
+        self.sweep(RAFT, 3, 2, check=["liveness"], faults=[{"at": "1s", "wipe": 1, "for": "1s"}])
+        require_values(notes_in(self.summary()), "inconclusive_runs", reason="outside_fault_model")
+
+    @pytest.mark.needs("example")
+    def test_a_design_that_needs_all_nodes_is_judged_in_each_run(self):
+        self.sweep(simulator.shipped("two_phase_commit/three_shards"), 100, 0,
+                   check=[{"liveness": {"heal": "all"}}])
+        self.assertEqual(self.summary()["held"], 100)
+
+
+class Runs(simulator.Case):
+    def test_the_outcome_of_a_command_is_that_of_its_check(self):
+        def order(at, command, target):
+            return {"at": at, "administer": {"nodes": "leader", "command": command, "node": target}}
+        group = {"count": 5, "algorithm": "raft", "config": {"bug": "dropped_change_confirmed"}}
+        self.play(RAFT, 1, nodes={"db": group}, duration="6100ms", disk={"flush": "20ms"},
+                  check=["liveness"],
+                  faults=[order("1s", "transfer_leadership", 1),
+                          {"at": "5990ms", "latency": {"add": "60ms", "from": 1}},
+                          order("6s", "remove", 4), order("6030ms", "add_voter", 4)])
+        self.require_violation("command_takes_effect")
+        self.assertEqual(self.summary()["faults"][-1]["outcome"], "no_effect")
+
+    def test_a_run_that_has_mostly_failed_leads_with_that(self):
+        self.play(RAFT, 0, faults=[{"at": "500ms", "crash": [1, 2]}])
+        self.assertRegex(self.summary()["headline"], r"^HELD: \d\d(\.\d)? %")
+
+
+@pytest.mark.needs("programs")
+class Programs(simulator.Case):
+    def scenario(self, lines, operations=("ping",), **group):
+        return {"duration": "1s", "nodes": {"db": node(lines, list(operations)) | group},
+                "workload": {}}
+
+    def test_a_kill_from_outside_is_forgiven_once(self):
+        self.play(self.scenario("import os\n    if e['now'] > 5e8 and not os.path.exists('dead'): "
+                                "os.mkdir('dead'); os.kill(os.getpid(), 9)"), 0)
+
+    def test_a_malformed_answer_ends_the_sweep(self):
+        self.sweep(self.scenario("effects = [dict(do='fly')]"), 50, 1, options="--jobs 1")
+        self.assertEqual(self.summary()["runs"], 1)
+
+    def test_only_one_thread_can_exceed_the_timeout(self):
+        # Processes stand in for threads here, because Python runs one thread at a time.
+        busy = "import time\nwhile time.process_time() < 0.4: pass"
+        work = ("import subprocess\n    if e['event'] == 'boot': [each.wait() for each in "
+                f"[subprocess.Popen({[sys.executable, '-S', '-c', busy]!r}) for _ in range(4)]]")
+        self.play(self.scenario(work, timeout="1s"), (0, 2))
+        self.play(self.scenario("while True: pass", timeout="300ms"), 1)
+
+    def test_a_guessed_quorum_excuses_no_stall(self):
+        stalls = self.scenario("if has_restarted: outcome = None", ["ping", "administer"], count=3)
+        self.play(stalls, 1, check=["liveness"],
+                  faults=[{"at": "500ms", "crash": "all", "for": "10ms"}])
+        self.require_violation("liveness")
+
+
+@pytest.mark.needs("host")
+class Servers(simulator.Case):
+    def test_expect_names_one_assertion(self):
+        def play(line, wanted, code):
+            self.play({"duration": "1s", "nodes": {"app": shell("sleep 0.1", line)}}, code,
+                      expect={"verdict": "violated", "property": wanted})
+        play(asserts("sum", False), "assertion: sum", 0)
+        play(asserts("sum", False), "assertion: order", 1)
+        play("exec ./typo", "assertion", 1)
+        play("exec ./typo", "server_ended", 0)
+
+    def test_no_entry_sets_a_signal_aside(self):
+        for end, code in ("exit 1", 0), ("kill -ABRT $$", 1):
+            app = shell(asserts("up", True), "sleep 0.1", f"echo fatal: no slot; {end}")
+            self.play({"duration": "1s", "nodes": {"app": app}}, code,
+                      known_failures=["last words: fatal: no slot"])
+
+    def test_the_entry_for_one_bare_assert_hides_no_other(self):
+        def driver(first_holds):
+            lines = [f"assert {first_holds}", f"assert not {first_holds}"]
+            scenario = template({"serial_driver_a": [f"exec {shlex.quote(sys.executable)} -S a.py"]})
+            scenario["nodes"]["tester"]["files"]["a.py"] = lines
+            return scenario
+        self.play(driver(False), 1)
+        self.play(driver(True), 1, known_failures=[self.require_violation("assertion")["known_as"]])
+
+    def test_a_silent_failure_gets_no_entry(self):
+        self.play(template({"serial_driver_a": ["exit 1"]}), 1)
+        self.assertFalse(self.require_violation("assertion").get("known_as"))
+
+    def test_a_driver_may_run_until_it_is_killed(self):
+        driver = [f"while :; do {asserts('up', True)}; sleep 1; done"]
+        self.play(template({"parallel_driver_a": driver, "eventually_b": ["true"]}), 0)
+        self.play(template({"parallel_driver_a": ["sleep 999"], "eventually_b": ["true"]}), 2)
+
+
+@pytest.mark.needs("monitoring", "yaml")
+class Monitors(simulator.Case):
+    def test_a_bound_that_needs_a_rule_that_is_left_out_is_undecided(self):
+        for expression, code in ("up == 7", 0), ("up == 0 and on() hour() >= 0", 2):
+            rules = {"groups": [{"name": "a", "rules": [{"alert": "Down", "expr": expression}]}]}
+            pathlib.Path("r.yml").write_text(json.dumps(rules), encoding="utf-8")
+            monitor = {"algorithm": "monitor", "config": {"rule_files": ["r.yml"]}}
+            self.play(RAFT, code, duration="60s", expect={"false_alerts": 0},
+                      nodes={**RAFT["nodes"], "monitor": monitor, "pager": {"algorithm": "pager"}})
