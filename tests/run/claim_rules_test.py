@@ -2,13 +2,12 @@
 import json
 import pathlib
 import re
-import shlex
 import sys
 
 import pytest
 
 import simulator
-from claim_cases import asserts, node, shell, template
+from claim_cases import PYTHON, asserts, node, shell, template
 from notes import notes_in, require_values
 
 pytestmark = [pytest.mark.gate, pytest.mark.needs("raft")]
@@ -128,7 +127,7 @@ class Servers(simulator.Case):
     def test_the_entry_for_one_bare_assert_hides_no_other(self):
         def driver(first_holds):
             lines = [f"assert {first_holds}", f"assert not {first_holds}"]
-            scenario = template({"serial_driver_a": [f"exec {shlex.quote(sys.executable)} -S a.py"]})
+            scenario = template({"serial_driver_a": [f"exec {PYTHON} a.py"]})
             scenario["nodes"]["tester"]["files"]["a.py"] = lines
             return scenario
         self.play(driver(False), 1)

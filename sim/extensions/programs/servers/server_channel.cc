@@ -1,7 +1,6 @@
 #include "sim/extensions/programs/servers/server_channel.h"
 
 #include <algorithm>
-#include <csignal>
 
 #include "sim/base/escape.h"
 #include "sim/extensions/programs/cannot_start.h"
@@ -212,9 +211,7 @@ class ServerChannel final : public Channel {
     watch_port();
     watch_readiness();
     const std::vector<CommandEnd> ends = commands_.take_ends();
-    tells_of_kill_ |= std::ranges::any_of(ends, [](const CommandEnd& end) {
-      return !end.was_killed && end.exit_code() == 128 + SIGKILL;
-    });
+    tells_of_kill_ |= std::ranges::any_of(ends, &CommandEnd::tells_of_kill);
     incarnation_->write_members(w.end_array().key("log").raw(log));
     if (!ends.empty()) write_json(w.key("command_ends"), ends);
     if (!reached_goals_.empty()) write_json(w.key("goals"), std::exchange(reached_goals_, {}));

@@ -96,6 +96,8 @@ int CommandEnd::exit_code() const {
   return WIFEXITED(word) ? WEXITSTATUS(word) : 128 + WTERMSIG(word);
 }
 
+bool CommandEnd::tells_of_kill() const { return !was_killed && exit_code() == 128 + SIGKILL; }
+
 void state_start(const StartCommand& start, ProgramTallies& tallies, Effects& effects) {
   tallies.add(CommandTally{.command = start.command, .runs = 1});
   // The step has run already, and all that it has stated follows the start.

@@ -52,6 +52,7 @@ struct CommandEnd {
   std::string excuse;  // This names what Ballast has denied the node, and so may explain a failure.
   // Returns the status as a shell gives it.
   int exit_code() const;
+  bool tells_of_kill() const;  // See Channel.
   BALLAST_DESCRIBE(CommandEnd, start, status, was_killed, last_words, failed_tests,
                    words_after_tests, last_lines, excuse);
 };
