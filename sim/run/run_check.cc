@@ -5,6 +5,7 @@
 #include "sim/base/text.h"
 #include "sim/run/liveness/core.h"
 #include "sim/run/liveness/excuses.h"
+#include "sim/run/liveness/second_chance.h"
 
 namespace ballast {
 
@@ -87,6 +88,7 @@ std::vector<std::unique_ptr<RunCheck>> make_run_checks(const RunView& run) {
     if (info.make == nullptr) continue;
     if (auto check = info.make(run)) all.push_back(std::move(check));
   }
+  if (auto phase = make_second_chance(run)) all.push_back(std::move(phase));
   return all;
 }
 

@@ -73,11 +73,17 @@ ExampleRun example_of(const SweepRow& row) {
   return {row.run, row.seed, row.sentence, row.failure, row.code, row.variant};
 }
 
-// Only the sweep's own random faults allow it to leave a run out.
+// A sweep may leave out a starved run only for what it has drawn itself: the faults, or a workload
+// without some rare operation. A violation explains whatever else its run has left open.
 std::vector<Claim> claims_in_sweep(const RunOutcome& outcome, bool random_faults) {
   std::vector<Claim> claims = outcome.claims;
   for (Claim& each : claims) {
-    if (each.is_open() && !random_faults) each.state = ClaimState::undecided;
+    if (!each.is_open()) continue;
+    if (!outcome.violations.empty()) {
+      each.state = ClaimState::idle;
+    } else if (!random_faults && each.why->code != "operation_never_asked") {
+      each.state = ClaimState::undecided;
+    }
   }
   return claims;
 }
@@ -100,6 +106,7 @@ std::string run_columns_header(const SweepPlan& plan) {
 SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
                    const Scenario& scenario, const RunOutcome& outcome, bool random_faults,
                    RunVariant variant) {
+  const std::vector<Claim> claims = claims_in_sweep(outcome, random_faults);
   SweepRow row;
   row.run = run;
   row.cell = cell;
@@ -116,10 +123,10 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   } else if (outcome.verdict == Verdict::inconclusive) {
     row.sentence = outcome.reasons.front().message;
     row.code = outcome.reasons.front().code;
-    row.starved = random_faults && outcome.is_starved();
+    row.starved = std::ranges::count(claims, ClaimState::undecided, &Claim::state) == 0;
   }
   row.variant = variant;
-  row.claims = totals_of(claims_in_sweep(outcome, random_faults), example_of(row));
+  row.claims = totals_of(claims, example_of(row));
   for (const CheckTally& check : outcome.checks) {
     if (check.decided == 0 && check.why_undecided &&
         std::ranges::count(outcome.claims, check.property, &Claim::name) == 0)

@@ -5,7 +5,7 @@ import json
 import pytest
 
 import simulator
-from notes import require_note, require_values
+from notes import require_note, require_reason, require_values
 from simulator import shipped
 
 pytestmark = pytest.mark.area
@@ -86,18 +86,17 @@ class Bounds(simulator.Case):
             self.play_error(wrong, "wrong_value", setting)
         self.play_error(RAFT, "unknown_key", '"stale_reads"', expect={"stale_reads": 0})
 
-    def test_a_sweep_judges_bounds_only_without_random_faults(self):
+    def test_a_sweep_judges_bounds_with_and_without_a_profile(self):
         expect = {"p50": "<1ns"}
         self.sweep(REPLICAS, 2, 3, "MISSED", options="--profile none", expect=expect)
         self.assertEqual(self.summary()["missed"], 2)
         self.assertIn("p50", self.summary()["claim"])
         self.assertIn("<failure", (self.folder / "out/junit.xml").read_text())
-        self.sweep(REPLICAS, 1, (0, 2), options="--profile default", expect=expect)
-        require_note(self.summary(), "bounds_need_own_faults")
+        self.sweep(REPLICAS, 1, 3, options="--profile default", expect=expect)
 
     def test_a_run_that_is_cut_short_says_so(self):
         self.play(REPLICAS, 2, budget={"events": 1000}, expect={"p50": "<1ns"})
-        require_note(self.summary(), "bounds_need_whole_run")
+        require_reason(self.summary(), "cut_short", metric="p50")
 
 
 class Checks(simulator.Case):

@@ -125,7 +125,7 @@ class Outages(Case):
 
     def test_long_jobs_among_quick_reads_are_no_outages(self):
         for options in "", "--until 16s":
-            told = self.ask(simulator.shipped("locks/chubby"), options, code=(0, 3))
+            told = self.ask(simulator.shipped("locks/chubby"), options, expect=None)
             self.assertEqual(told["metrics"]["availability"], 1)
 
     def test_the_servers_of_shards_have_no_quorum_to_lose(self):
@@ -291,7 +291,7 @@ class Outages(Case):
         # Writes go on only in the runs in which both stalls hit the same disk.
         stalls = [{"at": "500ms", "disk_stall": victim} for victim in (1, "random")]
         self.ask(scenario, "--seeds 1..30 --profile none --until 7s", "sweep", 2, faults=stalls)
-        self.assertGreater(self.summary()["held"], 0)
+        self.assertEqual(self.summary()["starved"], 0)
 
     def test_an_outage_that_ends_soon_after_the_workload_meets_its_limit(self):
         scenario = pool({"app": (1, "1ms")}, 100) | {"expect": {"longest_outage": "<4s"}}

@@ -43,11 +43,16 @@ class Sweeps(simulator.Case):
         simulator.require_entry(reasons, "message", "500", code="event_budget_spent")
 
     def test_only_runs_with_a_verdict_count_as_enough(self):
-        self.sweep(RAFT, 100, 0)
+        rare = RAFT | {"workload": {"operations": {"read": 1, "write": 70}}}
+        self.sweep(rare, 40, 0, options="--profile none")
         held = self.summary()["held"]
-        self.assertLess(held, 100)
-        self.sweep(RAFT, 100, 0, options=f"--min-runs {held}")
-        self.sweep(RAFT, 100, 2, options=f"--min-runs {held + 1}")
+        self.assertLess(held, 40)
+        self.sweep(rare, 40, 0, options=f"--profile none --min-runs {held}")
+        self.sweep(rare, 40, 2, options=f"--profile none --min-runs {held + 1}")
+
+    def test_an_operation_that_random_faults_have_starved_is_tried_again(self):
+        self.sweep(simulator.shipped("quick/raft_five_nodes"), 200, 0)
+        self.assertEqual(self.summary()["starved"], 0)
 
     def test_a_written_fault_outside_the_model_exempts_no_run(self):
         self.sweep(RAFT, 3, 2, check=["liveness"], faults=[{"at": "1s", "wipe": 1, "for": "1s"}])

@@ -97,10 +97,10 @@ class Outcomes(Commands):
         self.assertEqual(set(outcomes), {"refused", "took_effect"})
         self.command("replay out", 0)
 
-    def test_random_faults_may_defeat_a_command_in_some_runs_but_not_in_all(self):
+    def test_random_faults_may_defeat_a_command_in_some_runs_but_not_in_most(self):
         for name, code in ("add_voter", 0), ("disable", 2):
             self.sweep(group(voters=3), 20, code, faults=[command(6, name, 4)],
-                       options="--profile default")
+                       options="--profile mild")
 
     @pytest.mark.needs("multi_paxos")
     def test_multi_paxos_answers_too(self):

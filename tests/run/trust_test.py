@@ -87,15 +87,15 @@ class KeptTests(Case):
         self.flaws("volatile")
         self.command("replay out --fixed --allow-programs", 1, "linearizable")
 
-    def test_an_entry_whose_fault_does_not_fire_is_stale(self):
+    def test_an_entry_whose_fault_does_not_fire_says_so(self):
         self.keep("volatile", "")
         file, = self.folder.glob("corpus/*")
         entry = json.loads(file.read_text())
-        for optional in (False, True):
+        for optional, code, result in (False, 2, "inconclusive"), (True, 0, "stale"):
             entry["scenario"]["faults"] = [
                 {"when": {"what": "sent", "of": "Chat"}, "crash": 1, "optional": optional}]
             file.write_text(json.dumps(entry))
-            self.assertEqual(self.corpus("", 0), "stale")
+            self.assertEqual(self.corpus("", code), result)
             self.assertIn('"crash"', self.summary()["corpus"][0]["sentence"])
 
     @pytest.mark.needs("balancing")
@@ -241,10 +241,10 @@ class Bounds(Case):
         self.play(self.DEAD, 3, expect={"failed": 0},
                   faults=[*self.DEAD["faults"], {"at": "5.9s", "pause": "c1"}])
 
-    def test_until_excuses_no_bound(self):
-        self.play(self.DEAD, 3, expect={"p99": "<1s"}, options="--until 4.5s")
-        self.play(self.DEAD, 2, expect={"p99": "<1s"}, check=["liveness"], options="--until 4.5s")
-        require_note(self.summary(), "bounds_need_whole_run")
+    def test_until_leaves_a_bound_undecided(self):
+        for bound in "<1s", "<100s":
+            self.play(self.DEAD, 2, expect={"p99": bound}, options="--until 4.5s")
+            require_reason(self.summary(), "cut_short", metric="p99")
 
     def test_a_curve_or_a_fit_of_a_violated_scenario_fails(self):
         (self.folder / "m.csv").write_text("load,p50\n100/s,5ms\n")
@@ -303,13 +303,14 @@ class Progress(Case):
         stuck = self.require_violation("liveness", code="class_unanswered")
         self.assertRegex(stuck["sentence"], r"write\D+0\b")  # The number is that of the shard.
 
-    def test_a_guessed_quorum_accuses_nobody_and_the_advice_settles_it(self):
+    def test_a_guessed_quorum_accuses_nobody_and_stated_voters_settle_it(self):
         scenario = {"duration": "1s", "workload": LOAD, "check": ["liveness"],
                     "nodes": {"s": register(3, operations=["read", "write", "administer"])}}
         self.flaws("only_n1 dedupes")
-        said = self.sweep(scenario, 12, 0, options="--profile none")
-        require_values(notes_in(self.summary()), "starved_runs", reason="quorum_guessed")
-        line = re.search(r'{"do".*}}}', said)[0].replace(" ", "")
+        self.sweep(scenario, 12, 0, options="--profile none")
+        self.assertEqual(self.summary()["held"], 12)
+        line = ('{"do":"observe","fact":{"reconfigured":'
+                '{"index":0,"voters":7,"outgoing":0,"learners":0}}}')
         self.flaws("only_n1 dedupes " + line)
         self.sweep(scenario, 12, 1, options="--profile none")
         self.require_violation("liveness", code="no_answer")

@@ -76,7 +76,7 @@ class NoFalsePass(Case):
         self.require_violation("reconciled", code="not_as_wanted")
         self.play(RESIZE, 0, check=[])
         self.assertEqual(self.why_undecided("reconciled"), "ended_before_deadline")
-        self.play(RESIZE, 0, check=[], options="--until 200s")
+        self.play(RESIZE, 2, check=[], options="--until 200s")
         self.assertEqual(self.why_undecided("reconciled"), "cut_short")
         self.play(RESIZE, 2, check=["reconciled", "attempt_fencing"])
         require_reason(self.summary(), "ended_before_deadline", check="reconciled")
@@ -93,7 +93,7 @@ class NoFalsePass(Case):
     def test_a_named_check_must_decide_something(self):
         self.play(RAFT, 2, check=["fencing", "shard_ownership"])
         require_reason(self.summary(), "no_check_decided")
-        self.play(RAFT, 0, "fencing", check=["fencing", "agreement"])
+        self.play(RAFT, 2, "fencing", check=["fencing", "agreement"])
         self.assertEqual(self.summary()["checks"]["fencing"], 0)
         for name, check in (("detection/swim", "detector_own_pause"),
                             ("balancing/random", "picks_least_loaded"),
@@ -143,7 +143,7 @@ class NoFalsePass(Case):
             self.play(forgetful, 2, workload=workload)
             require_reason(self.summary(), "no_read_after_write")
         self.sweep(forgetful, 5, 2, workload={"operations": {"write": 1}})
-        require_values(notes_in(self.summary()), "inconclusive_runs", runs=5,
+        require_values(notes_in(self.summary()), "starved_runs", runs=5,
                        reason="no_read_after_write")
         self.play(forgetful, 1, workload={"script": [write, {**read, "at": "1900ms"}]})
 
@@ -300,7 +300,7 @@ class NoFalseAccusation(Case):
                    workload={"script": [{"at": "1s", "write": 1}, {"at": "2s", "read": 0}]})
         require_note(self.summary(), "liveness_heals_core", setting="check.liveness")
         self.sweep(paxos, 5, 2, check=["liveness"], workload={"clients": 3, "script": script})
-        require_values(notes_in(self.summary()), "inconclusive_runs", reason="nothing_asked")
+        require_values(notes_in(self.summary()), "starved_runs", reason="nothing_asked")
 
     def test_a_recording_that_ends_in_a_backlog_accuses_nobody(self):
         burst = {"replay": {"requests": [{"at": "1.5s"}] * 20 + [

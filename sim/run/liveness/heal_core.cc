@@ -18,6 +18,7 @@
 #include "sim/run/liveness/livelock.h"
 #include "sim/run/liveness/liveness.h"
 #include "sim/run/liveness/request_classes.h"
+#include "sim/run/liveness/second_chance.h"
 
 namespace ballast {
 namespace {
@@ -165,18 +166,12 @@ class CoreLiveness final : public RunCheck, public OperationListener {
     constexpr std::uint64_t min_awaited_requests = 48;
     constexpr std::uint64_t requests_per_earlier_request = 4;
     if (request_classes_.have_all_recovered()) return false;
-    if ((!run_.demands.stands_alone && !has_starved_operation()) ||
+    if ((!run_.demands.stands_alone && !has_starved_operation(run_)) ||
         run_.scenario.workload->is_finite())
       return requests_since_healing_ < min_awaited_requests &&
              run_.world.now() - deadline.last_answer() < progress_timeout_;
     return requests_since_healing_ <
            min_awaited_requests + requests_per_earlier_request * requests_before_healing_;
-  }
-
-  bool has_starved_operation() const {
-    return std::ranges::any_of(run_.observer.metrics().operations(), [](const auto& each) {
-      return each.second.invoked > 0 && each.second.ok == 0;
-    });
   }
 
   void admit_reserves() {

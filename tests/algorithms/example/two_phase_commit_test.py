@@ -97,8 +97,7 @@ class TwoPhaseCommit(simulator.Case):
 
     @pytest.mark.area
     def test_the_same_faults_stall_nothing_if_participants_do_not_wait(self):
-        # Naming another safety check turns atomicity off. The sweep still checks liveness.
-        self.sweep(*HEURISTIC, "--set", 'check=["agreement"]', code=0)
+        self.sweep(*HEURISTIC, "--set", 'check=[{"except": "atomicity"}]', code=0)
         self.assertEqual(json.loads(self.read("sweep/summary.json"))["recovery_ns"]["runs"], 60)
 
     def test_the_shrunk_failure_still_needs_the_coordinator_gone(self):

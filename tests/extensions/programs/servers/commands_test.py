@@ -129,8 +129,8 @@ print('voter=n1')"""
     def test_a_stalled_majority_is_accused_only_if_it_is_known_to_be_a_quorum(self):
         self.stall(1, voters="all")
         self.require_violation("liveness")
-        self.stall(2)
-        require_values(notes_in(self.summary()), "inconclusive_runs", reason="quorum_guessed")
+        self.stall(0)
+        self.assertEqual(self.summary()["held"], 30)
 
     def test_with_the_true_voters_it_holds(self):
         self.stall(0, voters={"log": r"voter=(\S+)"})

@@ -1,0 +1,51 @@
+#include "sim/run/liveness/second_chance.h"
+
+#include <algorithm>
+
+#include "sim/run/liveness/liveness.h"
+
+namespace ballast {
+namespace {
+
+class SecondChance final : public RunCheck {
+ public:
+  explicit SecondChance(const RunView& run) : RunCheck({}, run) {}
+
+  void extend(RunExtension& extension) override {
+    if (!has_starved_operation(run_)) return;
+    // The nodes may be stuck, so the wait must not cost much more than the run.
+    constexpr std::uint64_t allowance = 5'000;
+    const std::uint64_t last_event = 3 * run_.world.counters().events + allowance;
+    const Time end = saturating_add(heal_everything(extension),
+                                    Liveness{}.limit(inactivity_timeout_of(run_.scenario)));
+    World& world = extension.take_over();
+    for (NodeId client{run_.scenario.server_count() + 1}; client.value <= world.node_count();
+         client = client.next())
+      world.impose(client, condition::RateMultiplier{{1, load_divisor}});
+    while (!run_.status.is_stopped && has_starved_operation(run_) &&
+           world.counters().events < last_event) {
+      if (extension.step(end) != RunExtension::Result::executed) return;
+    }
+  }
+
+ private:
+  static constexpr std::uint64_t load_divisor = 8;
+};
+
+}  // namespace
+
+bool has_starved_operation(const RunView& run) {
+  return std::ranges::any_of(run.observer.metrics().operations(), [](const auto& each) {
+    return each.second.invoked > 0 && each.second.ok == 0;
+  });
+}
+
+std::unique_ptr<RunCheck> make_second_chance(const RunView& run) {
+  const Scenario& scenario = run.scenario;
+  if (!scenario.has_random_faults || scenario.check.liveness || scenario.client_count() == 0 ||
+      scenario.has_template() || scenario.workload->is_finite())
+    return nullptr;
+  return std::make_unique<SecondChance>(run);
+}
+
+}  // namespace ballast
