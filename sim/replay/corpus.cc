@@ -73,7 +73,11 @@ Corpus load_corpus(const std::string& directory, const std::vector<Scenario>& sw
   for (auto each = fs::recursive_directory_iterator(directory, error);
        !error && each != fs::end(each); each.increment(error)) {
     const std::string name = each->path().filename().string();
-    if (name.ends_with(".repro.json") || name == "repro.json") files.push_back(each->path());
+    // A link is refused below, and so hides no entries.
+    std::error_code ignored;
+    const bool is_linked_folder = each->is_symlink(ignored) && each->is_directory(ignored);
+    if (name.ends_with(".repro.json") || name == "repro.json" || is_linked_folder)
+      files.push_back(each->path());
   }
   if (error)
     throw input_error(ErrorCode::cannot_read,
@@ -122,6 +126,7 @@ std::string to_text(const CorpusCase& each) {
 
 Claim CorpusCase::claim() const {
   ClaimState state = ClaimState::met;
+  if (tests_nothing()) state = ClaimState::idle;
   if (result == CorpusResult::regression) state = ClaimState::broken;
   if (result == CorpusResult::inconclusive || result == CorpusResult::missed ||
       result == CorpusResult::orphaned)

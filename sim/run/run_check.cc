@@ -25,7 +25,14 @@ void RunCheck::raise(std::string code, Sentence sentence, Time at, StallEvidence
 }
 
 void RunCheck::doubt(ClaimState state, const Note& reason, bool optional) {
-  if (state == ClaimState::exempt && run_.demands.stands_alone) state = ClaimState::undecided;
+  // The faults that a profile draws are all optional.
+  const auto is_written_damage = [](const FaultRecord& each) {
+    return each.outside_model && !each.fault.optional;
+  };
+  if (state == ClaimState::exempt &&
+      (run_.demands.stands_alone ||
+       std::ranges::any_of(run_.injector.history(), is_written_damage)))
+    state = ClaimState::undecided;
   if (!why_undecided_) why_undecided_ = reason;
   if (optional || state <= worst_doubt_) return;
   worst_doubt_ = state;

@@ -60,10 +60,10 @@ void require_faults_fired(const RunView& run, const RunOutcome& outcome, Report&
                     [&](const Fault& fault) { return !fault.optional && fault.at > end; }));
   if (faults_after_end == 0 || !outcome.violations.empty()) return;
   const std::string text = "the run was cut short at " + to_text(end) + ", before ";
-  if (any_fired)
-    return report.notes.push_back(
-        {"faults_after_end", text + with_commas(faults_after_end) + " of its faults"});
-  mark_lacking(demands, faults_claim, {"ended_before_faults", text + "its first fault"}, report);
+  const std::string which =
+      any_fired ? with_commas(faults_after_end) + " of its faults" : "its first fault";
+  report.claims.push_back({ClaimKind::work, faults_claim, ClaimState::undecided,
+                           Note("ended_before_faults", text + which)});
 }
 
 // Validation cannot know which programs will say who leads. A fault that has hit the leader of one

@@ -96,7 +96,8 @@ Identity identify_summary(Value& summary) {
   const auto is_text = [](const Value* each) { return each->is(Value::Kind::string); };
   const bool has_old_lists = !all_at(summary, "lines.*.points").empty() ||
                              std::ranges::any_of(all_at(summary, "warnings.*"), is_text);
-  // These are the numbers of the steps that follow the early 0.2.0, the later one, and 0.4.0.
+  // These are the numbers of the steps that follow the early 0.2.0, the later one, and the early
+  // 0.4.0.
   constexpr std::size_t after_early_0_2 = 1;
   constexpr std::size_t after_0_2 = 2;
   constexpr std::size_t after_early_0_4 = 4;

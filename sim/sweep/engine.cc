@@ -46,15 +46,20 @@ class PendingRow {
   std::array<std::vector<std::uint64_t>, 3> packed_;
 };
 
-// Whether the scenario has claims that only its own faults can settle.
-bool has_objectives(const Scenario& scenario) {
-  const auto is_objective = [](const std::string& name) {
-    const CheckInfo* check = find_check(name);
-    return check != nullptr && check->judges_objectives;
-  };
-  return (scenario.expect && !scenario.expect->bounds.empty()) ||
-         (scenario.check.selects_safety_checks() &&
-          std::ranges::any_of(*scenario.check.safety, is_objective));
+bool judges_objectives(const std::string& check) {
+  const CheckInfo* info = find_check(check);
+  return info != nullptr && info->judges_objectives;
+}
+
+// Only the scenario's own faults can settle such a claim.
+bool is_objective(const ClaimTotal& claim) {
+  return claim.kind == ClaimKind::bound ||
+         (claim.kind == ClaimKind::check && judges_objectives(claim.name));
+}
+
+bool has_objectives(const SweepRow& row) {
+  return std::ranges::any_of(row.claims, is_objective) ||
+         std::ranges::any_of(row.undecided_checks, judges_objectives, &CheckTally::property);
 }
 
 bool needs_larger_budget(const RunOutcome& outcome, const BudgetSpec& given,
@@ -216,9 +221,17 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     SweepRow row = judge_run(run, {});
     const std::uint64_t cell = runs_.cell(run);
     if (!loaded_.has_random_faults(cell)) return row;
+    if (has_objectives(row)) {
+      // A seed has one row. That is the run with random faults, unless only the other is violated.
+      SweepRow other = judge_run(run, {.is_as_written = true});
+      std::erase_if(row.undecided_checks,
+                    [](const CheckTally& each) { return judges_objectives(each.property); });
+      if (other.verdict == Verdict::violated && row.verdict != Verdict::violated)
+        std::swap(row, other);
+      std::erase_if(other.claims, std::not_fn(is_objective));
+      join_claims(row.claims, other.claims);
+    }
     add_left_out_runs(cell, row);
-    if (has_objectives(loaded_.scenarios[cell]))
-      join_claims(row.claims, judge_run(run, {.is_as_written = true}).claims);
     return row;
   }
 

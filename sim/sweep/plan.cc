@@ -90,6 +90,12 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
          "random faults need not end, so check.liveness heals a core in place of \"scheduled\"",
          "check.liveness"});
   }
+  if (profile && scenario.expect && !scenario.expect->bounds.empty()) {
+    cell.notes.push_back({"bounds_judged_as_written",
+                          "the figures are those under random faults; the bounds are judged in a "
+                          "second run of each seed, without them",
+                          "expect"});
+  }
   if (const std::optional<Note> note = profile ? no_dense_runs(scenario, *profile) : std::nullopt)
     cell.notes.push_back(*note);
   if (const std::optional<Note> note =

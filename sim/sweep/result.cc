@@ -48,8 +48,15 @@ SweepClaim claim_over_runs(const ClaimTotal& total) {
 std::string why_too_few_remain(const CellTotals& totals) {
   if (totals.runs() == 0) return "no run was made";
   if (2 * totals.starved < totals.runs()) return {};
-  return formatted("random faults have starved {} of {}, and more than half must remain",
+  return formatted("{} of {} are left out, but more than half must remain",
                    with_commas(totals.starved), counted(totals.runs(), "run"));
+}
+
+// A run that is exempt from a claim has a verdict on the others only.
+std::uint64_t fully_judged_runs(const CellTotals& totals) {
+  std::uint64_t exempt = 0;
+  for (const ClaimTotal& each : totals.claims) exempt = std::max(exempt, each.exempt);
+  return totals.conclusive_runs() - std::min(exempt, totals.held);
 }
 
 bool is_violation(const Claim& claim) { return verdict_of(claim) == Verdict::violated; }
@@ -131,11 +138,13 @@ void SweepResult::add_demands_on_sweep() {
     claims_.push_back(demand(kind, std::move(name), code, why_not, otherwise));
   };
   if (plan().min_runs > 1) {
+    std::uint64_t judged = 0;
+    for (const CellTotals& cell : part_.totals.cells) judged += fully_judged_runs(cell);
     add(ClaimKind::work, "enough runs", "too_few_runs",
-        sum_.conclusive_runs() >= plan().min_runs
+        judged >= plan().min_runs
             ? ""
-            : formatted("{} came to a verdict, and --min-runs asks for {}",
-                        counted(sum_.conclusive_runs(), "run"), with_commas(plan().min_runs)));
+            : formatted("{} came to a verdict, and --min-runs asks for {}", counted(judged, "run"),
+                        with_commas(plan().min_runs)));
   }
   if (plan().until_covered) {
     const std::size_t missed = missed_goal_count();
@@ -155,13 +164,18 @@ void SweepResult::add_demands_on_sweep() {
 }
 
 // A template has tested nothing if a command was killed or skipped in each run in which it had its
-// turn, or if no random fault has fired.
+// turn, or if no random fault has fired. A driver may show its work in assertions instead.
 std::string SweepResult::why_template_is_untested() const {
   if (sum_.violated > 0) return {};  // A violation ends the commands of its run.
   if (plan().has_random_faults() && sum_.fired_fault_count == 0) return "no fault fired";
+  const bool has_passed_assertion = std::ranges::any_of(
+      sum_.tallies.assertions,
+      [](const auto& each) { return each.passes > 0 && each.kind != AssertionKind::never_logs; });
   std::vector<std::string> names;
   for (const CommandTally& each : sum_.tallies.commands) {
-    if (each.never_finishes()) names.push_back(visible(each.command));
+    const bool is_endless_driver = has_passed_assertion && each.skipped == 0 &&
+                                   each.command.find("_driver_") != std::string::npos;
+    if (each.never_finishes() && !is_endless_driver) names.push_back(visible(each.command));
   }
   return names.empty() ? "" : first_few(names) + " never finished";
 }

@@ -9,7 +9,7 @@
 
 namespace ballast {
 
-// A claim of a sweep is met, broken or undecided.
+// A claim of a sweep is met, broken or undecided. An entry of the corpus may also be idle.
 struct SweepClaim : Claim {
   std::optional<std::size_t> cell = {};  // A claim on a whole file has that of its first cell.
   std::optional<ExampleRun> example = {};

@@ -89,7 +89,7 @@ def lost_region(random, is_broken):
                    "network": {"zones": zones},
                    "workload": {"start": "2s", "latency_limit": "2s"},
                    "faults": [{"at": f"{random.randint(2100, 3000)}ms",
-                               "crash": "main" if is_broken else "far"}],
+                               random.choice(["crash", "stop"]): "main" if is_broken else "far"}],
                    "expect": {"availability": ">=90%"}})
 
 
@@ -170,11 +170,11 @@ def faulty_server(random, is_broken):
 
 def double_bill(random, is_broken):
     bill = "echo billed 1" if is_broken else "[ -e done ] || { touch done; sync; echo billed 1; }"
-    at = random.randint(300, 900)
-    return System({"duration": "2s", "faults": restart_at(at),
+    faults = [{"at": "100ms", "pause": 1, "for": "1ms"}, *restart_at(random.randint(300, 900))]
+    return System({"duration": "2s", "faults": faults,
                    "nodes": {"app": shell(bill, facts={"billed": r"billed (?P<job>\d+)"})},
                    "check": [{"at_most_once": {"event": "billed", "key": "job"}}]},
-                  earliest_cut=at + 100)
+                  earliest_cut=1000)
 
 
 # --- Templates -----------------------------------------------------------------------------------
@@ -186,7 +186,9 @@ def failure_behind_known_test(random, is_broken):
         ("--- FAIL: Testa", "--- FAIL: Test{} (0.00s)"),
         ("test t::a ... FAILED", "test t::{} ... FAILED")])
     flaw = random.choice(["kill -SEGV $$", f"echo '{line.format('b')}'", "echo the sums differ",
-                          "echo 'panic: nil map'", "echo 'Bail out!'", "exit 3"])
+                          "echo 'panic: nil map'", "echo 'Bail out!'", "exit 3",
+                          "echo '# sums differ'", "echo '2 failed, 1 error in 0.1s'",
+                          "echo 'signal: segmentation fault'; echo FAIL", "kill -34 $$"])
     driver = ["mkdir first && exit 0", f"echo '{line.format('a')}'", flaw if is_broken else "",
               "exit 1"]
     return System(template({"serial_driver_a": driver},

@@ -23,6 +23,17 @@ class Sweeps(simulator.Case):
         self.assertEqual(self.summary()["missed"], 10)
         self.command(re.search(r"ballast (run s.json --seed \d+)", said)[1], 3)
 
+    def test_a_violation_without_the_random_faults_is_recorded(self):
+        scenario = simulator.shipped("bugs/raft_vote_not_persisted")
+        self.sweep(scenario, 9, 1, expect={"p50": "<9s"}, options="--profile default")
+        self.assertEqual(self.summary()["violated"], 9)
+        self.require_violation("vote_once_per_term")
+
+    def test_a_cut_before_a_written_fault_leaves_it_undecided(self):
+        faults = [{"at": at, "pause": 1, "for": "10ms"} for at in ("1s", "2s")]
+        self.sweep(RAFT, 2, 2, faults=faults, options="--until 1500ms")
+        self.sweep(RAFT, 2, 0, faults=faults, options="--until 2500ms")
+
     def test_a_cut_changes_no_fault(self):
         def faults(options):
             self.play(RAFT, (0, 2), options=f"--profile default --seed {seed} {options}")
@@ -43,7 +54,7 @@ class Sweeps(simulator.Case):
         simulator.require_entry(reasons, "message", "500", code="event_budget_spent")
 
     def test_only_runs_with_a_verdict_count_as_enough(self):
-        rare = RAFT | {"workload": {"operations": {"read": 1, "write": 70}}}
+        rare = RAFT | {"workload": {"operations": {"read": 1, "write": 18}}}
         self.sweep(rare, 40, 0, options="--profile none")
         held = self.summary()["held"]
         self.assertLess(held, 40)
@@ -57,6 +68,8 @@ class Sweeps(simulator.Case):
     def test_a_written_fault_outside_the_model_exempts_no_run(self):
         self.sweep(RAFT, 3, 2, check=["liveness"], faults=[{"at": "1s", "wipe": 1, "for": "1s"}])
         require_values(notes_in(self.summary()), "inconclusive_runs", reason="outside_fault_model")
+        self.play(RAFT, 2, options="--profile mild", check=["liveness"],
+                  faults=[{"at": "1s", "wipe": 1, "for": "1s"}])
 
     @pytest.mark.needs("example")
     def test_a_design_that_needs_all_nodes_is_judged_in_each_run(self):
@@ -94,8 +107,9 @@ class Programs(simulator.Case):
                                 "os.mkdir('dead'); os.kill(os.getpid(), 9)"), 0)
 
     def test_a_malformed_answer_ends_the_sweep(self):
-        self.sweep(self.scenario("effects = [dict(do='fly')]"), 50, 1, options="--jobs 1")
-        self.assertEqual(self.summary()["runs"], 1)
+        for effects in "[dict(do='fly')]", "{}":
+            self.sweep(self.scenario(f"outcome, effects = None, {effects}"), 50, 1)
+            self.assertEqual(self.summary()["runs"], 1)
 
     def test_only_one_thread_can_exceed_the_timeout(self):
         # Processes stand in for threads here, because Python runs one thread at a time.
@@ -138,14 +152,27 @@ class Servers(simulator.Case):
         self.play(driver(False), 1)
         self.play(driver(True), 1, known_failures=[self.require_violation("assertion")["known_as"]])
 
-    def test_a_silent_failure_gets_no_entry(self):
-        self.play(template({"serial_driver_a": ["exit 1"]}), 1)
-        self.assertFalse(self.require_violation("assertion").get("known_as"))
+    def test_words_that_name_no_error_get_no_entry(self):
+        for words in "", "AssertionError", "make: *** [all] Error 1", "Tests: 1 failed, 2 passed":
+            self.play(template({"serial_driver_a": [f"echo '{words}'", "exit 1"]}), 1)
+            self.assertFalse(self.require_violation("assertion").get("known_as"))
+
+    def test_the_threads_of_a_server_are_not_summed(self):
+        # hashlib computes without a system call, and the threads take turns only between them.
+        code = ["import hashlib, threading, time", "time.sleep(0.1)",
+                "for _ in range(THREADS):",
+                "    threading.Thread(target=hashlib.pbkdf2_hmac, "
+                "args=('sha1', b'', b'', 6_000_000 // THREADS)).start()", "time.sleep(9999)"]
+        for threads, codes in ("40", (0, 2)), ("1", 1):
+            app = {"server": f"{PYTHON} a.py", "ready": True, "timeout": "400ms",
+                   "files": {"a.py": [line.replace("THREADS", threads) for line in code]}}
+            self.play({"duration": "1s", "nodes": {"app": app}}, codes)
 
     def test_a_driver_may_run_until_it_is_killed(self):
-        driver = [f"while :; do {asserts('up', True)}; sleep 1; done"]
-        self.play(template({"parallel_driver_a": driver, "eventually_b": ["true"]}), 0)
-        self.play(template({"parallel_driver_a": ["sleep 999"], "eventually_b": ["true"]}), 2)
+        for line, code in (asserts("up", True), 0), ("", 2):
+            scenario = template({"singleton_driver_a": [line, "sleep 999"], "eventually_b": []})
+            scenario["nodes"]["app"] = shell(asserts("booted", True))
+            self.sweep(scenario, 2, code, options="--profile none")
 
 
 @pytest.mark.needs("monitoring", "yaml")

@@ -91,8 +91,11 @@ class FaultAlerted final : public Checker {
                        Sentence("{} is due by {}, but the run ended at {}; raise \"duration\"",
                                 expected.alert, deadline, end.at));
     }
+    const bool is_in_time = first != nullptr && first->at <= deadline;
+    if (const std::string& why = truth_->why_rule_is_left_out(); !is_in_time && !why.empty())
+      return undecided("rule_unsupported", Sentence("a monitor has left out a rule: {}", why));
     decided();
-    if (first != nullptr && first->at <= deadline) return;
+    if (is_in_time) return;
     Sentence late("{} was not paged within {} of the {} fault at {}", expected.alert,
                   expected.within, expected.fault, fault.from);
     if (first) late += Sentence(", but at {}", first->at);

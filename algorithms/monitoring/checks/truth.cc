@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "algorithms/monitoring/config.h"
+#include "algorithms/monitoring/sources.h"
 
 namespace ballast::monitoring {
 
@@ -10,6 +10,25 @@ namespace {
 
 bool among(const std::vector<NodeId>& nodes, NodeId node) {
   return std::count(nodes.begin(), nodes.end(), node) > 0;
+}
+
+// A recording rule is needed only if some rule reads its result.
+std::string why_needed_rule_is_left_out(const MonitorConfig& monitor) {
+  const std::vector<PlannedRule> rules = monitor.all_rules();
+  const auto is_read = [&](const std::string& record) {
+    for (const PlannedRule& rule : rules) {
+      for (const std::span<const Matcher> selector : selectors_of(rule.expr.root)) {
+        const auto name = std::ranges::find(selector, "__name__", &Matcher::label);
+        if (name == selector.end() || name->accepts(record)) return true;
+      }
+    }
+    return false;
+  };
+  for (const PlannedRule& rule : rules) {
+    std::string why = monitor.obstacle(rule.expr);
+    if (!why.empty() && (rule.record.empty() || is_read(rule.record))) return why;
+  }
+  return {};
 }
 
 }  // namespace
@@ -35,10 +54,8 @@ GroundTruth::GroundTruth(std::span<const Group> groups) {
     for (const NodeId node : group.nodes) {
       alerting_.push_back(node);
       const auto* monitor = group.options<MonitorConfig>(node);
-      if (monitor == nullptr) continue;
-      for (const PlannedRule& rule : monitor->all_rules()) {
-        if (why_rule_is_left_out_.empty()) why_rule_is_left_out_ = monitor->obstacle(rule.expr);
-      }
+      if (monitor != nullptr && why_rule_is_left_out_.empty())
+        why_rule_is_left_out_ = why_needed_rule_is_left_out(*monitor);
     }
   }
 }

@@ -34,6 +34,7 @@ class GroundTruth final : public FactListener {
   // If a monitor has left out a rule that it cannot evaluate, nobody knows which alerts would have
   // fired. This then sets these metrics as not observed, and returns true.
   bool withholds(MetricValues& out, std::initializer_list<MetricInfo> metrics) const;
+  const std::string& why_rule_is_left_out() const { return why_rule_is_left_out_; }
 
   void clock_changed(NodeId node, const ClockChange& change) override;
   void sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) override;

@@ -2,6 +2,7 @@
 // to `hello`, or of the first wrong effect.
 #pragma once
 
+#include <array>
 #include <string>
 #include <string_view>
 
@@ -18,6 +19,10 @@ struct StepTypes {
 };
 
 constexpr StepRule wrong_effect{"wrong_effect", "the program asked for a wrong effect"};
+constexpr std::array<std::string_view, 7> codes_of_malformed_answers{
+    "not_json",           "stray_output",        "two_answers",
+    "unknown_answer_key", "state_not_an_object", "effects_not_a_list",
+    wrong_effect.code};
 
 Hello read_hello(std::string_view line);
 

@@ -17,7 +17,9 @@ std::optional<AnswerTimer::Expiry> AnswerTimer::poll() {
   const Activity activity = processes_.activity();
   if (!first_) first_ = activity;
   for (const auto& [thread, cpu_time] : activity.cpu_time_by_thread) {
-    if (cpu_time - first_->cpu_time_by_thread[thread] >= timeout_) return Expiry::computed;
+    if (cpu_time - first_->cpu_time_by_thread[thread] < timeout_) continue;
+    busy_thread_ = thread;
+    return Expiry::computed;
   }
   constexpr std::int64_t timeouts_for_all_threads = 4;
   if ((activity.cpu_time - first_->cpu_time) / timeouts_for_all_threads >= timeout_)

@@ -30,6 +30,8 @@ class AnswerTimer {
 
   // Returns what the program has done for the whole timeout, or nothing if the wait goes on.
   std::optional<Expiry> poll();
+  // Returns the kernel's id of the thread that has computed for the whole timeout, or 0.
+  int busy_thread() const { return busy_thread_; }
 
  private:
   Duration timeout_;
@@ -37,6 +39,7 @@ class AnswerTimer {
   std::optional<std::uint64_t> last_sample_at_;  // This is a value of wall_milliseconds().
   std::optional<Activity> first_;
   Duration time_asleep_;
+  int busy_thread_ = 0;
 };
 
 }  // namespace ballast::external

@@ -332,7 +332,11 @@ void Child::read_until(int done, std::string& output) {
     if (pipes[2].revents != 0) read_log();
     if (ready == 0) throw_if_ended();
     throw_if_cancelled();
-    if (const auto expiry = timer.poll()) throw timeout_error(*expiry, timeout_);
+    if (const auto expiry = timer.poll()) {
+      ProgramError error = timeout_error(*expiry, timeout_);
+      error.busy_thread = timer.busy_thread();
+      throw error;
+    }
   }
   throw ProgramError{{"too_much_output", "the program wrote over 64 MiB at once"}};
 }

@@ -31,6 +31,7 @@ struct ProgramError {
   int exit_status = 0;
   // SIGKILL has ended it, as the kernel's does when the machine is out of memory.
   bool was_killed = false;
+  int busy_thread = 0;  // See AnswerTimer.
 
   std::string text() const { return BrokenRule{rule, detail, evidence}.text(); }
   // Outside a run there is no violation, and the command ends with an error of this code.
@@ -47,7 +48,7 @@ struct ProgramError {
 
 // A shell passes the death of its child on as 128 plus the number of the signal.
 constexpr bool is_exit_code_of_signal(int code) {
-  constexpr int last_signal = 31;
+  constexpr int last_signal = 64;
   return code > 128 && code <= 128 + last_signal;
 }
 
@@ -158,6 +159,7 @@ class Child {
   std::string take_log(bool remembers = false);
   void forget_taken_log() { taken_log_.clear(); }
   int input() const { return stdin_.get(); }  // never blocks
+  Duration timeout() const { return timeout_; }
   int pid() const { return program_; }
   ProcessGroup processes() const { return {program_, guard_}; }
 

@@ -344,8 +344,7 @@ class ExternalPrograms final : public Programs {
                                const std::string& file) const override;
   std::vector<std::string_view> properties() const override;
   bool is_malformed_answer(std::string_view code) const override {
-    return code == "not_json" || code == "stray_output" || code == "two_answers" ||
-           code == external::wrong_effect.code;
+    return std::ranges::count(external::codes_of_malformed_answers, code) > 0;
   }
   bool fit_to_template(Scenario& scenario, Position at, Reader& r) const override {
     return external::fit_to_template(scenario, at, r);
@@ -560,20 +559,21 @@ std::string ExternalPrograms::scenario_file_of(const Value& recorded, const Valu
   std::set<std::string> recorded_files;
   for (const Value& each : external::get(entry, "program_files").children)
     recorded_files.insert(each.text.substr(0, each.text.rfind(' ')));
-  std::string directory;
+  external::ScenarioMark mark{external::get(recorded, "name").text, {}, {}};
   for (const Value& group : external::get(recorded, "nodes").children) {
     if (!has_program(group)) continue;
-    directory = directory_of(group, file);
-    const std::vector<std::string> words = external::words_of(command_of(group)->text);
+    mark.folder = directory_of(group, file);
+    mark.command = command_of(group)->text;
+    const std::vector<std::string> words = external::words_of(mark.command);
     for (const std::string& word : words) {
       const bool is_in_path = &word == words.data() && word.find('/') == std::string::npos;
       if (std::error_code ignored; !is_in_path &&
                                    recorded_files.contains(fs::path(word).filename()) &&
-                                   !fs::exists(fs::path(directory) / word, ignored))
+                                   !fs::exists(fs::path(mark.folder) / word, ignored))
         return {};
     }
   }
-  return external::find_scenario_named(external::get(recorded, "name").text, directory);
+  return external::find_scenario(mark);
 }
 
 std::vector<std::string_view> ExternalPrograms::properties() const {

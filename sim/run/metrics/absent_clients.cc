@@ -1,6 +1,7 @@
 #include "sim/run/metrics/absent_clients.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/base/text.h"
 
@@ -30,9 +31,12 @@ void AbsentClients::after_faults() {
     return;
   const World& world = run_.world;
   bool has_client = false;
-  for (NodeId node{run_.scenario.server_count() + 1};
-       node.value <= world.node_count() && !has_client; node = node.next())
-    has_client = world.is_up(node) && !world.is_paused(node);
+  for (NodeId node{run_.scenario.server_count() + 1}; node.value <= world.node_count();
+       node = node.next()) {
+    const bool asks =
+        world.is_up(node) && !world.is_paused(node) && !world.machine(node).is_stopping();
+    (asks ? has_client : has_lost_client_) = true;
+  }
   const bool was_absent = !absences_.empty() && absences_.back().to == Time::max();
   if (was_absent && has_client) absences_.back().to = world.now();
   if (!was_absent && !has_client) absences_.push_back({world.now()});
@@ -60,6 +64,12 @@ std::optional<Note> AbsentClients::why_blind() const {
                           each.from, each.to == Time::max() ? "on" : formatted("to {}", each.to)))
         .with("at", each.from);
   }
+  if (!has_lost_client_ || !run_.scenario.workload->script) return std::nullopt;
+  const auto due = std::ranges::count_if(*run_.scenario.workload->script, [&](const auto& each) {
+    return each.at < run_.world.now();
+  });
+  if (std::cmp_less(run_.observer.operation_counts().invoked, due))
+    return Note("clients_absent", "a fault has kept a client from sending all of its script");
   return std::nullopt;
 }
 

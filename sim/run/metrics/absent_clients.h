@@ -26,7 +26,8 @@ class AbsentClients {
   bool has_other_fault_in(const Absence& absence) const;
 
   const RunView run_;
-  std::vector<Absence> absences_;
+  std::vector<Absence> absences_;  // In these, no client at all has run.
+  bool has_lost_client_ = false;
 };
 
 }  // namespace ballast

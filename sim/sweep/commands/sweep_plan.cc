@@ -137,6 +137,13 @@ class Planner {
     namespace fs = std::filesystem;
     std::error_code ignored;
     if (fs::is_directory(usual_corpus, ignored)) return std::string(usual_corpus);
+    // The project may lie on the way down to the scenario.
+    const fs::path given = fs::path(command_.files.front()).lexically_normal();
+    for (fs::path folder = given.parent_path(); given.is_relative() && !folder.empty();
+         folder = folder.parent_path()) {
+      if (*folder.begin() != ".." && fs::is_directory(folder / usual_corpus, ignored))
+        return folder / usual_corpus;
+    }
     // The sweep may start in a subfolder of the project, which has the scenario too.
     const fs::path scenario = fs::weakly_canonical(fs::absolute(command_.files.front()), ignored);
     fs::path way_up;

@@ -6,9 +6,10 @@
 namespace ballast {
 namespace {
 
-// In JUnit's terms, a broken claim is a failure and an undecided one is an error. A claim that
-// passes has no element.
+// In JUnit's terms, a broken claim is a failure and an undecided one is an error. A claim that is
+// met has no element.
 std::string_view element_of(const SweepClaim& claim) {
+  if (claim.state == ClaimState::idle) return "skipped";
   if (claim.passes()) return "";
   return claim.is_open() ? "error" : "failure";
 }

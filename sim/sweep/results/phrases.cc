@@ -188,7 +188,8 @@ void mention_inconclusive_runs(const SweepResult& result, std::vector<Note>& not
 // Whether another line of the output says why this claim does not pass.
 bool is_told_elsewhere(const SweepClaim& claim, const SweepResult& result) {
   const bool is_of_counted_run =
-      claim.why->code == "claim_not_met" && !claim.example->variant.is_as_written;
+      claim.why->code == "claim_not_met" &&
+      (!claim.example->variant.is_as_written || is_counted_violation(claim));
   const bool is_missed = claim.kind == ClaimKind::bound && claim.state == ClaimState::broken;
   return is_of_counted_run || is_missed || is_left_by_violations(claim, result) ||
          claim.kind == ClaimKind::determinism || claim.kind == ClaimKind::completion;
@@ -210,16 +211,13 @@ void mention_claims(const SweepResult& result, std::vector<Note>& notes) {
 // Returns "undecided: check liveness", unless the counted runs have a violation.
 std::string unmet_claims_text(const SweepResult& result) {
   if (result.sum().violated > 0) return {};
-  const Verdict verdict = result.verdict();
   std::vector<std::string> titles;
   for (const SweepClaim& each : result.claims()) {
-    if (!each.passes() && verdict != Verdict::held && verdict_of(each) == verdict &&
+    if (!each.passes() && verdict_of(each) == Verdict::inconclusive &&
         std::ranges::count(titles, visible(each.title())) == 0)
       titles.push_back(visible(each.title()));
   }
-  if (titles.empty()) return {};
-  return formatted("{}: {}", verdict == Verdict::violated ? "broken as written" : "undecided",
-                   first_few(titles, 3));
+  return titles.empty() ? "" : "undecided: " + first_few(titles, 3);
 }
 
 void mention_cells_missing_bound(const SweepResult& result, std::vector<Note>& notes) {
@@ -356,8 +354,7 @@ std::string subject_of(const SweepClaim& claim, const SweepPlan& plan) {
 }
 
 bool is_counted_violation(const SweepClaim& claim) {
-  return verdict_of(claim) == Verdict::violated && claim.example &&
-         !claim.example->variant.is_as_written;
+  return verdict_of(claim) == Verdict::violated && claim.example;
 }
 
 bool is_left_by_violations(const SweepClaim& claim, const SweepResult& result) {

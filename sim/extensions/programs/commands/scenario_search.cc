@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "sim/base/json_writer.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/read_file.h"
@@ -12,7 +13,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-bool is_scenario_named(std::string_view name, const fs::path& file) {
+bool is_scenario_of(const ScenarioMark& mark, const fs::path& file) {
   if (file.extension() != ".json") return false;
   const std::string text = read_file(file).text;
   if (text.find("\"nodes\"") == std::string::npos || is_stored_scenario(file.string(), text))
@@ -20,15 +21,19 @@ bool is_scenario_named(std::string_view name, const fs::path& file) {
   Problems ignored;
   const Value scenario = parse_limited_json(text, file.string(), ignored).value_or(Value{});
   const Value* own_name = scenario.find("name");
-  return names_program(scenario) && name == (own_name ? own_name->text : file.stem().string());
+  std::error_code error;
+  const bool has_same_program = text.find(to_json(mark.command)) != std::string::npos ||
+                                fs::equivalent(file.parent_path(), mark.folder, error);
+  return names_program(scenario) && has_same_program &&
+         mark.name == (own_name ? own_name->text : file.stem().string());
 }
 
 }  // namespace
 
-std::string find_scenario_named(std::string_view name, const std::string& folder) {
+std::string find_scenario(const ScenarioMark& mark) {
   // The working directory may be a whole home directory.
   constexpr int max_depth = 4;
-  for (const std::string& top : {folder, std::string(".")}) {
+  for (const std::string& top : {mark.folder, std::string(".")}) {
     std::error_code error;
     fs::recursive_directory_iterator each(top, fs::directory_options::skip_permission_denied,
                                           error);
@@ -37,7 +42,7 @@ std::string find_scenario_named(std::string_view name, const std::string& folder
       const std::string own_name = each->path().filename();
       if (own_name.starts_with('.') || own_name == "results" || each.depth() >= max_depth)
         each.disable_recursion_pending();
-      if (each->is_regular_file(ignored) && is_scenario_named(name, each->path()))
+      if (each->is_regular_file(ignored) && is_scenario_of(mark, each->path()))
         return each->path().lexically_normal();
     }
   }

@@ -2,12 +2,18 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 
 namespace ballast::external {
 
-// Returns a file that a user has written, has this name and runs a program, or else an empty text.
-// The search covers this folder and the working directory, with their subfolders.
-std::string find_scenario_named(std::string_view name, const std::string& folder);
+// An entry has recorded this of its scenario and of a program in it.
+struct ScenarioMark {
+  std::string name;
+  std::string command;
+  std::string folder;
+};
+
+// Returns a file that a user has written, with that name and that command or folder, or else an
+// empty text. The search covers the folder and the working directory, with their subfolders.
+std::string find_scenario(const ScenarioMark& mark);
 
 }  // namespace ballast::external

@@ -56,8 +56,10 @@ enum {
   control_refused = -3,      // The program has done what `text` says, and gets no answer.
   // The program syncs the inode `number`, or the folder with this path. The answer has a `ticket`.
   control_sync = -4,
-  control_resized = -5,   // The file with the inode `number` now has this `size`.
-  control_spinning = -6,  // The thread `text` loops at the address `number`; see also SIGXCPU.
+  control_resized = -5,  // The file with the inode `number` now has this `size`.
+  // The thread `text` is at the address `number`, and has computed for `size` nanoseconds. It
+  // loops, or the simulator has asked with SIGXCPU.
+  control_spinning = -6,
   control_usage = -7,     // The program asks how full its disk is. The answer has `used`.
   control_no_space = -8,  // The machine's own disk is full. The program gets no answer.
   control_written = -9,   // The file with the inode `number` has `size` new bytes from `at` on.

@@ -333,8 +333,9 @@ void Stepper::await_wait() try {
                      text_of(question))});
     }
     if (question.what == control_spinning) {
-      throw ProgramError{
-          {"spinning", "the program has spun for more than a second"}, {}, explain_spin(question)};
+      throw ProgramError{{"spinning", "the program has spun for more than a second"},
+                         {},
+                         explain_spin(question, child_->pid())};
     }
     if (question.what == control_refused && why_no_host_.empty()) {
       throw ProgramError{not_covered, ": " + text_of(question)};
@@ -353,19 +354,24 @@ void Stepper::await_wait() try {
   throw;
 }
 
-std::string Stepper::explain_spin(const ControlQuestion& question) {
-  const std::string place =
-      place_in_process(child_->pid(), static_cast<std::uint64_t>(question.number));
+std::string Stepper::explain_spin(const ControlQuestion& question, int process) {
+  const std::string place = place_in_process(process, static_cast<std::uint64_t>(question.number));
   collect_last_output();
   return "; " + text_of(question) + " runs without a system call, at " + place;
 }
 
 void Stepper::explain_timeout(ProgramError& error) try {
   if (why_no_host_.empty()) {
-    kill(child_->pid(), SIGXCPU);
+    const int process = error.busy_thread != 0 ? error.busy_thread : child_->pid();
+    kill(process, SIGXCPU);
     const ControlQuestion question = next_question();
-    if (question.what == control_spinning)
-      error.evidence = explain_spin(question) + "; \"timeout\" in the group gives it longer";
+    if (question.what != control_spinning) return;
+    error.evidence = explain_spin(question, process) + "; \"timeout\" in the group gives it longer";
+    // All threads of a process share one of the kernel, so the timer has seen only their sum.
+    if (error.busy_thread != 0 && Duration{question.size} < child_->timeout() / 10 * 9) {
+      error.rule = program_is_busy;
+      error.detail = formatted(", but no single thread for {}", child_->timeout());
+    }
   } else if (has_loaded_library(child_->pid())) {
     error.evidence =
         "; it loops for ever, or waits in a call that has no virtual time, such as for a lock, a "

@@ -77,7 +77,7 @@ class Stepper {
   void serve_files(const ControlQuestion& question);
   void add_command_output(std::int64_t stream);
   void serve_stat(std::int64_t inode);
-  std::string explain_spin(const ControlQuestion& question);
+  std::string explain_spin(const ControlQuestion& question, int process);
   void explain_timeout(ProgramError& error);
   void collect_last_output();
   std::vector<int> waiting_processes() const;

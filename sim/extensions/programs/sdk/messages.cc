@@ -144,7 +144,8 @@ std::optional<BrokenRule> apply_sdk_messages(std::span<const SdkMessage> message
     for (const Value& body : message->children) {
       if (body.key == "antithesis_assert") {
         if (auto broken = apply_assertion(body, settings.known_failures, tallies)) return broken;
-      } else if (body.key == "assert_type" || body.find("assert_type") != nullptr) {
+      } else if (body.key == "assert_type" || body.find("assert_type") != nullptr ||
+                 (body.key.starts_with("antithesis") && body.find("condition") != nullptr)) {
         return unreadable_message(R"(an assertion belongs under the key "antithesis_assert")",
                                   text);
       } else if (body.key == stop_faults_event && !stopped_time(get(body, "seconds").text)) {

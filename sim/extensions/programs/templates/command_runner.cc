@@ -11,7 +11,6 @@
 #include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/last_words.h"
 #include "sim/extensions/programs/line.h"
-#include "sim/extensions/programs/templates/test_reports.h"
 
 namespace ballast::external {
 namespace {
@@ -153,7 +152,7 @@ const std::string& CommandRunner::read_output(std::int64_t stream, std::string_v
   if (const auto found = running_.find(stream); found != running_.end()) {
     std::deque<std::string>& lines = found->second.last_lines;
     lines.emplace_back(line);
-    if (const auto test = failed_test_in(line)) found->second.failed_tests.insert(*test);
+    found->second.tests.read(line);
     if (lines.size() > max_kept_lines) lines.pop_front();
   }
   return prefixes_[stream];
@@ -164,17 +163,16 @@ void CommandRunner::read_report(std::string_view line) {
   const std::int64_t status = std::stoll(std::string(line.substr(line.find(' '))));
   const auto entry = running_.extract(number);
   if (!entry) return;  // The process that could not start its command has now ended too.
-  const auto& [start, lines, failed_tests, is_killed, denied] = entry.mapped();
+  const auto& [start, lines, tests, is_killed, denied] = entry.mapped();
   CommandEnd& end = ends_.emplace_back();
   end.start = start;
   end.status = status;
   end.was_killed = is_node_stopping_ || (is_killed && status == SIGKILL);
   std::set<std::string>& survived = survived_gaps_[start.command];
   if (status == 0) return survived.insert(denied.begin(), denied.end());
-  end.failed_tests.assign(failed_tests.begin(), failed_tests.end());
+  end.failed_tests = tests.failures();
   end.last_words = last_words(joined(std::vector(lines.begin(), lines.end()), "\n") + '\n');
-  if (!failed_tests.empty())
-    end.words_after_tests = words_after_report({lines.begin(), lines.end()});
+  end.words_after_tests = tests.further_failure();
   std::vector<std::string> suspects;
   for (const std::string& gap : denied) {
     if (gap == another_process || !survived.contains(gap) || blames_gap(end.last_words))

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "sim/extensions/programs/known_failures.h"
+#include "sim/extensions/programs/templates/test_reports.h"
 #include "sim/protocol/host/effects.h"
 
 namespace ballast::external {
@@ -47,7 +48,7 @@ struct CommandEnd {
   bool was_killed = false;  // The composer or a stop of the node has sent a signal.
   std::string last_words;
   std::vector<std::string> failed_tests;  // A test framework has named these in the output.
-  std::string words_after_tests;          // See words_after_report().
+  std::string words_after_tests;          // See TestReport::further_failure().
   std::string last_lines;
   std::string excuse;  // This names what Ballast has denied the node, and so may explain a failure.
   // Returns the status as a shell gives it.
@@ -85,7 +86,7 @@ class CommandRunner {
   struct Running {
     StartCommand start;
     std::deque<std::string> last_lines = {};
-    std::set<std::string> failed_tests = {};
+    TestReport tests = {};
     bool is_killed = false;
     std::set<std::string> denied = {};  // See CommandEnd::excuse.
   };

@@ -3,8 +3,6 @@
 // An eventually_ command kills the running commands. A finally_ command needs them all to end by
 // themselves; if they do not, an eventually_ command takes its place. The nodes report a command
 // that fails, so this check only says whether the run has shown enough.
-#include <algorithm>
-
 #include "sim/base/text.h"
 #include "sim/extensions/programs/known_failures.h"
 #include "sim/extensions/programs/templates/composer.h"
@@ -21,6 +19,12 @@ class FinalCheck final : public RunCheck {
  public:
   explicit FinalCheck(const RunView& run) : RunCheck(template_property, run) {}
 
+  Watch watches() const override { return Watch::duration; }
+  void after_event() override {
+    if (!passes_before_drivers_ && composer_.stage() == Composer::Stage::drivers)
+      passes_before_drivers_ = passed_assertions();
+  }
+
   void extend(RunExtension& extension) override {
     if (composer_.started_drivers() == 0) {
       // Random faults wait for the setup, so only the system can have kept that from ending.
@@ -28,6 +32,8 @@ class FinalCheck final : public RunCheck {
       return give_up(why_no_driver(), is_owed ? ClaimState::undecided : ClaimState::starved);
     }
     extension_ = &extension;
+    // Some drivers run until they are killed, and show their work only in assertions.
+    have_drivers_asserted_ = passed_assertions() > passes_before_drivers_.value_or(0);
     faults_over_at_ = heal_everything(extension);
     const Composer::Candidate* last =
         composer_.choose({CommandKind::eventually, CommandKind::finally});
@@ -37,7 +43,7 @@ class FinalCheck final : public RunCheck {
 
   void finish() override {
     if (run_.status.is_cut_short) give_up(cut_short_at(run_.world.now()), ClaimState::undecided);
-    if (composer_.successful_drivers() == 0 && !(has_final_passed_ && has_passed_assertion()))
+    if (composer_.successful_drivers() == 0 && !(has_final_passed_ && have_drivers_asserted_))
       give_up(
           {"no_driver_succeeded", "no driver succeeded; if they need longer, raise the duration"});
     if (composer_.unplayed_starts() > 0 && !run_.status.is_cut_short)
@@ -58,11 +64,11 @@ class FinalCheck final : public RunCheck {
     doubt(state, why);
   }
 
-  // Some drivers run until they are killed, and show their work only in assertions.
-  bool has_passed_assertion() const {
-    return std::ranges::any_of(program_remarks(run_).tallies.assertions, [](const auto& each) {
-      return each.passes > 0 && each.kind != AssertionKind::never_logs;
-    });
+  std::uint64_t passed_assertions() const {
+    std::uint64_t passes = 0;
+    for (const AssertionTally& each : program_remarks(run_).tallies.assertions)
+      passes += each.kind == AssertionKind::never_logs ? 0 : each.passes;
+    return passes;
   }
 
   Note why_no_driver() const {
@@ -106,7 +112,7 @@ class FinalCheck final : public RunCheck {
   // Lets the running commands end. Returns the command that may follow them, or null.
   const Composer::Candidate* await_commands(const Composer::Candidate* finally) {
     const Composer::Candidate* eventually = composer_.choose({CommandKind::eventually});
-    if (!await_idle(timeout_) && !(eventually != nullptr && has_passed_assertion()))
+    if (!await_idle(timeout_) && !(eventually != nullptr && have_drivers_asserted_))
       report_timeout(timeout_);
     if (run_.status.is_stopped) return nullptr;
     const std::string unended = composer_.killed_command().empty() ? composer_.running_command()
@@ -150,7 +156,9 @@ class FinalCheck final : public RunCheck {
   RunExtension* extension_ = nullptr;
   Time faults_over_at_;
   bool has_given_up_ = false;
+  bool have_drivers_asserted_ = false;
   bool has_final_passed_ = false;
+  std::optional<std::uint64_t> passes_before_drivers_;
 };
 
 std::unique_ptr<RunCheck> make_final_check(const RunView& run) {

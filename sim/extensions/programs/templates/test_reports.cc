@@ -1,7 +1,8 @@
 #include "sim/extensions/programs/templates/test_reports.h"
 
-#include <algorithm>
+#include <array>
 
+#include "sim/base/sentence.h"
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/last_words.h"
 #include "sim/extensions/programs/regex.h"
@@ -9,55 +10,81 @@
 namespace ballast::external {
 namespace {
 
-// In each pattern, group 1 is the name.
-const std::vector<Regex>& failure_lines() {
-  static const std::vector<Regex> patterns{
-      // pytest; the parameters of a case may have blanks
-      Regex(R"(^((?:FAILED|ERROR) \S+\.py[^\s\[]*(?:\[.*?\])?)(?: - |\s*$))"),
-      Regex(R"(^((?:FAILED|ERROR) \S+\.py\S*))"), Regex(R"(^(INTERNALERROR)>)"),
-      // unittest; a subtest has its parameters after the name
-      Regex(R"(^((?:FAIL|ERROR): \w+ \([\w.]+\).*))"),
-      // go test; subtests are indented
-      Regex(R"(^\s*(--- FAIL: \S+))"), Regex(R"(^(FAIL\s+\S+ \[\w+ failed\]))"),
-      Regex(R"(^((?:panic|fatal error): .*))"),
-      // cargo test
-      Regex(R"(^(test .+ \.\.\. FAILED))"),
-      // TAP
-      Regex(R"(^\s*(not ok \d+.*))"), Regex(R"(^(Bail out!.*))")};
-  return patterns;
+struct Framework {
+  Regex failure;  // One of its groups names it.
+  Regex report;   // This matches the other lines with which the framework may end.
+};
+
+const std::array<Framework, 5>& frameworks() {
+  static const std::array<Framework, 5> all{
+      {// pytest; the parameters of a case may have blanks
+       {Regex(R"(^((?:FAILED|ERROR) \S+\.py[^\s\[]*\[.*?\])(?: - |\s*$))"
+              R"(|^((?:FAILED|ERROR) \S+\.py\S*|INTERNALERROR))"),
+        Regex(R"(^!+ .* !+$)")},
+       // unittest; a subtest has its parameters after the name
+       {Regex(R"(^((?:FAIL|ERROR): \w+ \([\w.]+\).*))"),
+        Regex(R"(^(?:FAILED \(\w+=\d+|Ran \d+ tests? in))")},
+       // go test; subtests are indented
+       {Regex(R"(^\s*(--- FAIL: \S+|FAIL\s+\S+ \[\w+ failed\]|(?:panic|fatal error): .*))"),
+        Regex(R"(^(?:FAIL$|FAIL\t|ok  \t|\?   \t|exit status \d+$))")},
+       // cargo test
+       {Regex(R"(^(test .+ \.\.\. FAILED))"),
+        Regex(R"(^(?:test result: |error: test failed|error: \d+ targets? failed|    `?-))")},
+       // TAP
+       {Regex(R"(^\s*(not ok \d+.*|Bail out!.*))"), Regex(R"(^(?:(?:not )?ok \d+|1\.\.\d+|#))")}}};
+  return all;
 }
 
-bool is_part_of_report(const std::string& line) {
-  static const Regex closing(
-      R"(^(?:=* ?\d+ (?:failed|passed|errors?|skipped)(?:$|, \d| in \d)|!+ .* !+$)"  // pytest
-      R"(|FAILED \(\w+=\d+|Ran \d+ tests? in)"                                       // unittest
-      R"(|FAIL$|FAIL\t|ok  \t|\?   \t|exit status \d+$)"                             // go test
-      R"(|test result: |error: test failed|error: \d+ targets? failed)"              // cargo test
-      R"(|ok \d+|not ok \d+|1\.\.\d+|#))");                                          // TAP
-  return closing.search(line) || failed_test_in(line);
+bool is_summary(std::string_view line) {
+  static const Regex summary(R"(^=* ?\d+ (?:failed|passed|errors?|skipped)(?:$|, \d| in \d))");
+  return summary.search(line).has_value();
 }
+
+std::size_t number_in(std::string_view digits) { return std::stoull(std::string(digits)); }
 
 }  // namespace
 
-std::optional<std::string> failed_test_in(std::string_view line) {
+void TestReport::read(std::string_view line) {
+  // A shell, go test and cargo tell in these words that a signal has killed a child.
+  static const Regex death(R"(^(Segmentation fault|Bus error|Illegal instruction|Aborted)\b)"
+                           R"(|\(core dumped\)$|^signal: \w|\(signal: \d+)");
   static const Regex expected_in_tap(R"((?i)^\s*not ok .*# *(?:todo|skip))");
-  for (const Regex& pattern : failure_lines()) {
-    const auto found = pattern.search(line);
-    if (found)
-      return expected_in_tap.search(line) ? std::nullopt : std::optional(excerpt((*found)[1]));
+  if (death.search(line)) failures_.insert(excerpt(line));
+  count(line);
+  for (std::size_t i = 0; i < frameworks().size(); ++i) {
+    const auto found = frameworks()[i].failure.search(line);
+    if (!found || expected_in_tap.search(line)) continue;
+    failures_.insert(excerpt((*found)[1].empty() ? found->back() : (*found)[1]));
+    ++named_failures_;
+    framework_ = i;
+    follows_failure_ = true;
+    return rest_.clear();
   }
-  return std::nullopt;
+  if (!framework_ || line.empty()) return;
+  follows_failure_ &= line.front() == ' ' || line.front() == '\t';
+  if (is_summary(line) || frameworks()[*framework_].report.search(line)) return rest_.clear();
+  constexpr std::size_t longest_rest = 1 << 16;
+  if (rest_.size() > 2 * longest_rest) rest_.erase(0, rest_.size() - longest_rest);
+  if (!follows_failure_) rest_.append(line) += '\n';
 }
 
-std::string words_after_report(const std::vector<std::string>& lines) {
-  auto after = std::find_if(lines.rbegin(), lines.rend(), is_part_of_report).base();
-  // The details of a failure are indented.
-  after = std::find_if(after, lines.end(), [](const std::string& line) {
-    return !line.empty() && line.front() != ' ' && line.front() != '\t';
-  });
-  std::string rest;
-  for (; after != lines.end(); ++after) rest += *after + '\n';
-  return last_words(rest);
+void TestReport::count(std::string_view line) {
+  static const Regex failures(R"(\b(\d{1,9}) (?:failed|errors?)\b)");
+  static const Regex tap(R"(^(?:1\.\.(\d{1,9})\b|(?:not )?ok \d+))");
+  if (is_summary(line)) {
+    for (const auto& found : failures.search_all(line)) counted_failures_ += number_in(found[1]);
+  } else if (const auto test = tap.search(line)) {
+    (*test)[1].empty() ? ++tap_tests_ : planned_tap_tests_ += number_in((*test)[1]);
+  }
+}
+
+std::string TestReport::further_failure() const {
+  if (std::string words = last_words(rest_); !words.empty()) return words;
+  if (counted_failures_ > named_failures_)
+    return formatted("({} failures are counted, and {} named)", counted_failures_, named_failures_);
+  if (tap_tests_ < planned_tap_tests_)
+    return formatted("({} of {} planned tests have run)", tap_tests_, planned_tap_tests_);
+  return {};
 }
 
 bool is_exit_code_of_tests(int code, std::size_t failed_tests) {

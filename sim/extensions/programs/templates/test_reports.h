@@ -2,19 +2,36 @@
 // command apart. Their last line only counts the failures.
 #pragma once
 
+#include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace ballast::external {
 
-// Returns the words with which a line names a failed test, or another failure of the framework's.
-std::optional<std::string> failed_test_in(std::string_view line);
+class TestReport {
+ public:
+  // Takes each line of the command's output.
+  void read(std::string_view line);
 
-// Returns the last words of whatever the command has printed after the framework's report. Such a
-// text may be a failure of its own.
-std::string words_after_report(const std::vector<std::string>& lines);
+  // Returns the words with which lines have named a failed test, or another failure.
+  std::vector<std::string> failures() const { return {failures_.begin(), failures_.end()}; }
+  // Returns what shows that those are not all: the last words after the framework's report, or a
+  // count that does not fit. Otherwise the text is empty.
+  std::string further_failure() const;
+
+ private:
+  void count(std::string_view line);
+
+  std::set<std::string> failures_;
+  std::optional<std::size_t> framework_;  // This one has named the last failed test.
+  bool follows_failure_ = false;          // The details of a failure are indented.
+  std::string rest_;                      // The end of the text after the report.
+  std::size_t named_failures_ = 0, counted_failures_ = 0;
+  std::size_t tap_tests_ = 0, planned_tap_tests_ = 0;
+};
 
 // Whether a framework ends with this code after so many failed tests.
 bool is_exit_code_of_tests(int code, std::size_t failed_tests);

@@ -294,6 +294,8 @@ bool follow_step(ucontext_t* context);
 bool is_following(void);
 // The current thread makes a system call.
 void note_progress(ucontext_t* context);
+// Returns how much real CPU time the present thread has had since another one last had much.
+Nanoseconds cpu_time_since_switch(void);
 void on_tick(int signal, siginfo_t* info, ucontext_t* context);
 void on_step(ucontext_t* context);
 

@@ -156,7 +156,11 @@ void report_spin(ucontext_t* context) {
   stop_following(context);
   Text thread = {0};
   describe_thread(current, &thread);
-  tell(control_spinning, context->uc_mcontext.gregs[REG_RIP], thread.chars);
+  struct ControlQuestion question = {.what = control_spinning,
+                                     .number = context->uc_mcontext.gregs[REG_RIP],
+                                     .size = cpu_time_since_switch()};
+  memcpy(question.text, thread.chars, sizeof question.text - 1);
+  ask(question);
   memcpy(current->registers, context->uc_mcontext.gregs, sizeof current->registers);
   const int dump = has_handler(SIGQUIT) ? SIGQUIT : SIGABRT;
   send_signal(current, dump);

@@ -10,6 +10,8 @@ enum { trap_flag = 0x100, longest_loop = 1000 };
 static const Nanoseconds first_pause = 1000, longest_pause = 16000000, longest_spin = 1000000000;
 
 static long quiet_ticks;  // since the last system call
+static long ticked_thread;  // its id
+static Nanoseconds first_tick_of_thread;  // in real CPU time
 static struct {
   bool is_on;
   bool is_wanted;  // See follow_thread().
@@ -146,8 +148,20 @@ void on_step(ucontext_t* context) {
   if (follow_step(context)) pause_spin(context);
 }
 
+static Nanoseconds cpu_time(void) {
+  struct timespec time = {0};
+  KERNEL(clock_gettime, CLOCK_PROCESS_CPUTIME_ID, &time);
+  return time.tv_sec * 1000000000 + time.tv_nsec;
+}
+
+Nanoseconds cpu_time_since_switch(void) {
+  return current->id == ticked_thread ? cpu_time() - first_tick_of_thread : 0;
+}
+
 // A long computation is followed ever more rarely.
 void on_tick(int signal, siginfo_t* info, ucontext_t* context) {
+  if (current->id != ticked_thread) first_tick_of_thread = cpu_time();
+  ticked_thread = current->id;
   if (trace.is_wanted) {
     trace.is_wanted = false;
     if (follow_unseen(context)) pause_spin(context);
