@@ -5,7 +5,7 @@ import json
 import pytest
 
 import simulator
-from notes import require_note, require_reason, require_values
+from notes import require_reason, require_values
 from simulator import shipped
 
 pytestmark = pytest.mark.area

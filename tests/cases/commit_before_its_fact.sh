@@ -1,3 +1,4 @@
+#!/bin/sh
 # No AppendEntries names a commit index that its sender has not stated as `committed`.
 cat >s.json <<'END'
 {"nodes": {"db": {"count": 3, "algorithm": "raft", "config": {"heartbeats": "independent"}}},

@@ -2,7 +2,6 @@
 import csv
 import json
 import pathlib
-import re
 import shlex
 import shutil
 import sys
@@ -10,7 +9,7 @@ import sys
 import pytest
 
 import simulator
-from notes import codes_of, missed_goals, notes_in, require_note, require_reason, require_values
+from notes import codes_of, missed_goals, notes_in, require_reason, require_values
 
 pytestmark = pytest.mark.area
 

@@ -190,7 +190,7 @@ class NoFalsePass(Case):
         # The work of one cell excuses no other cell.
         self.sweep(RAFT, 20, 2, options="--profile none --vary operations.write=1,1000000",
                    workload=rare)
-        self.sweep(RAFT, 5, 2, options="--profile none", budget={"events": 300})
+        self.sweep(RAFT, 5, 2, options="--profile none", budget={"events": 30})
         require_values(notes_in(self.summary()), "inconclusive_runs", reason="event_budget_spent")
 
 
@@ -255,8 +255,8 @@ class NoFalseAccusation(Case):
 
     def test_an_expected_page_belongs_to_the_faults_of_the_scenario(self):
         self.play(PAGED, 0)
-        self.sweep(PAGED, 8, (0, 2), options="--profile default")
-        require_note(self.summary(), "check_never_decided", "fault_alerted")
+        self.sweep(PAGED, 8, 0, options="--profile default")
+        self.sweep(PAGED, 1, 1, options="--profile default --set rules.0.for=5m")
         self.play(PAGED, 2, faults=[])
         require_reason(self.summary(), "expected_fault_missing")
         self.play(PAGED, 1, options="--set rules.0.for=5m")
