@@ -154,7 +154,7 @@ struct FinalReads {
 };
 
 // A folder of commands that take the place of the clients; see
-// scenarios/guide/reference/templates.md. The JSON has these keys among those of the workload.
+// scenarios/guide/reference/promises.md. The JSON has these keys among those of the workload.
 struct TestTemplate {
   std::string folder;
   std::uint32_t at_once = 16;

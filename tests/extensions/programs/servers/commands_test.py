@@ -3,7 +3,7 @@ import json
 
 import pytest
 
-from notes import notes_in, require_note, require_values
+from notes import notes_in, require_note
 from python_server import CLIENT, PYTHON, ServerCase, store
 
 pytestmark = pytest.mark.area
