@@ -23,6 +23,7 @@ const FailureCause max_in_flight_reached{FailureReason::limit, "max_in_flight"};
 const FailureCause limiter_reached{FailureReason::limit, "limiter"};
 const FailureCause rate_limit_reached{FailureReason::limit, "rate_limit"};
 const FailureCause throttled{FailureReason::limit, "throttle"};
+const FailureCause retry_denied{FailureReason::limit, "retry_budget"};
 const FailureCause breaker_open{FailureReason::limit, "breaker"};
 const FailureCause request_timed_out{FailureReason::timeout, "timeout"};
 const FailureCause attempt_timed_out{FailureReason::timeout, "per_try_timeout"};
@@ -533,8 +534,11 @@ void Balancer::retry_or_end(PendingRequest& pending, Ending ending, std::optiona
                             !retries_.allows(pending.request, pending, failure, now_) ||
                             (config_.retry_to == balancing::RetryTo::untried &&
                              !compute_exclusions(pending, FullEndpoints::allowed));
-  if (cannot_retry || !retries_.charge_budget(pending, in_flight_))
+  if (cannot_retry) return end_request(pending, ending, step);
+  if (!retries_.charge_budget(pending, in_flight_)) {
+    pending.header.failure = {retry_denied, step.self(), members_[last.endpoint].node};
     return end_request(pending, ending, step);
+  }
   ++pending.retries;
   step.reach(Goal::request_retried);
   if (failure) ++members_[last.endpoint].counts.retried_attempts[failure_counter_index(*failure)];

@@ -31,7 +31,8 @@ Caller::Dependency::Dependency(const CallOptions& given, std::size_t index)
       leader(given.servers),
       call_timed_out(FailureReason::timeout, formatted("calls.{}.timeout", index)),
       attempt_timed_out(FailureReason::timeout, formatted("calls.{}.per_try_timeout", index)),
-      breaker_open(FailureReason::limit, formatted("calls.{}.breaker", index)) {
+      breaker_open(FailureReason::limit, formatted("calls.{}.breaker", index)),
+      retry_denied(FailureReason::limit, formatted("calls.{}.retry_budget", index)) {
   if (given.breaker) breaker.emplace(*given.breaker);
 }
 
@@ -186,14 +187,18 @@ void Caller::fail_attempt(Call& call, RetryOn failure, const RequestFailure& rea
   call.failure = reason;
   Dependency& dependency = dependencies_[call.dependency];
   const Time now = step.monotonic();
-  dependency.leader.avoid(call.attempt->server);
+  const NodeId server = call.attempt->server;
+  dependency.leader.avoid(server);
   hang_up(call, /*keeps_connection=*/failure == RetryOn::status, step);
   step.observe(AttemptEnded{call.request.id, /*succeeded=*/false});
   Retries& retries = dependency.retries;
   retries.budget().record_failure();
-  if (!is_still_needed(call, now) || !retries.allows(call.request, call.history, failure, now) ||
-      !retries.charge_budget(call.history, dependency.open_calls))
+  if (!is_still_needed(call, now) || !retries.allows(call.request, call.history, failure, now))
     return end_call(call, /*succeeded=*/false, step);
+  if (!retries.charge_budget(call.history, dependency.open_calls)) {
+    call.failure = {dependency.retry_denied, step.self(), server};
+    return end_call(call, /*succeeded=*/false, step);
+  }
   ++call.history.retries;
   if (!dependency.options->backoff) return begin_attempt(call, step);
   step.set_timer(timer_of_call(call.slot),

@@ -72,6 +72,7 @@ class Caller {
     FailureCause call_timed_out;
     FailureCause attempt_timed_out;
     FailureCause breaker_open;
+    FailureCause retry_denied;
   };
   struct JobProgress {
     RequestId request;

@@ -17,6 +17,10 @@ namespace {
 std::optional<Metric> look_up_metric(std::string_view name, std::span<const Metric> known,
                                      std::vector<ErrorReport>& mistakes) {
   if (std::optional<Metric> found = find_metric(name, known)) return found;
+  if (const std::string why = key_needed_by(name); !why.empty()) {
+    mistakes.push_back({ErrorCode::missing_key, why});
+    return std::nullopt;
+  }
   std::vector<std::string_view> names;
   for (const Metric& each : known) names.push_back(each.name);
   mistakes.push_back({ErrorCode::unknown_name,

@@ -62,10 +62,6 @@ class Client final : public Process {
   NodeId named_server_of(const RequestId& request) const override;
   void set_load(const Load& load) override { load_faults_ = load; }
 
-  // Returns the server at which an open request waits, if the client will ask no other one before
-  // the timeout, unless that server redirects it.
-  NodeId only_server_of(const RequestId& request) const;
-
   std::string_view algorithm() const override { return "client"; }
   std::uint32_t timer_count() const override;
   std::string_view timer_name(std::uint32_t timer) const override;

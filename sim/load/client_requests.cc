@@ -16,6 +16,7 @@ constexpr std::uint32_t max_immediate_resends = 4;
 // longer pause would save more events, but the client would notice a recovery later.
 constexpr Duration reconnect_pause = 100_ms;
 
+const FailureCause client_retry_denied{FailureReason::limit, "retry_budget"};
 const FailureCause client_timed_out{FailureReason::timeout, "timeout"};
 
 // A refused read or job has changed no data, so it has simply failed. The outcome of a refused
@@ -87,6 +88,7 @@ void Client::begin_request(std::uint32_t session_index, const Command& requested
 void Client::send_attempt(std::uint32_t session_index, StepContext& context) {
   ClientSession& session = sessions_[session_index];
   session.failure = {};
+  session.was_retry_denied = false;
   for (std::uint32_t part = 0; part < session.parts.count(); ++part) {
     if (!session.parts.needs_answer(part)) continue;
     Command command = session.command;
@@ -114,7 +116,8 @@ void Client::send_attempt(std::uint32_t session_index, StepContext& context) {
 
 bool Client::spend_retry_budget(ClientSession& session) {
   session.was_retry_due = true;
-  return retry_budget_.try_spend(/*in_flight=*/0, /*retries_in_flight=*/0);
+  session.was_retry_denied = !retry_budget_.try_spend(/*in_flight=*/0, /*retries_in_flight=*/0);
+  return !session.was_retry_denied;
 }
 
 void Client::send_to_next_server(std::uint32_t session_index, StepContext& context) {
@@ -128,14 +131,6 @@ bool Client::awaits_answer(const RequestId& request) const {
   const ClientSession& session = sessions_[session_index];
   return session.awaits(request) && session.parts.needs_answer(static_cast<std::uint32_t>(
                                         request.sequence - session.sequence));
-}
-
-NodeId Client::only_server_of(const RequestId& request) const {
-  const std::uint32_t session_index = sessions_.index_of(request);
-  if (session_index >= sessions_.size()) return {};
-  const ClientSession& session = sessions_[session_index];
-  const bool will_retry = session.is_retriable && workload_.retry_after < workload_.timeout;
-  return will_retry ? NodeId{} : server_chooser_.destination(session.route);
 }
 
 NodeId Client::named_server_of(const RequestId& request) const {
@@ -286,9 +281,9 @@ void Client::handle_deadlines(StepContext& context) {
     ClientSession& session = sessions_[due.session];
     server_chooser_.note_failure(session.route);
     session.abandoned_sequence = due.sequence;
-    if (!session.failure)
+    if (!session.failure || session.was_retry_denied)
       session.failure = {
-          client_timed_out, context.self,
+          session.was_retry_denied ? client_retry_denied : client_timed_out, context.self,
           server_chooser_.destination(session.route, session.parts.first_unanswered())};
     end_request(due.session, Completion::info, 0, context);
   }

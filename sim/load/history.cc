@@ -30,6 +30,7 @@ HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
     }
     session.open = true;
     session.relays.clear();
+    session.last_receiver = {};
     session.current.number = invoked_count_;
     session.current.client = begun->request.client;
     session.current.request = begun->request;
@@ -70,18 +71,28 @@ HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
   line.failure = returned.failure
                      ? returned.failure
                      : RequestFailure{FailureCause::of(FailureReason::error), heard.node};
+  if (line.failure.place == heard.node && line.failure.peer && session.last_receiver &&
+      line.failure.cause.reason() == FailureReason::timeout)
+    line.failure.peer = session.last_receiver;
   ++failures_[line.failure];
   return line;
 }
 
-void HistoryRecorder::note_relayed_answer(const RequestId& request, std::int64_t value, NodeId from,
-                                          NodeId proxy) {
+HistoryRecorder::Session* HistoryRecorder::open_session_of(const RequestId& request) {
   const std::size_t client = request.client.value;
   if (client >= sessions_by_client_.size() || request.session >= sessions_by_client_[client].size())
-    return;
+    return nullptr;
   Session& session = session_of(request);
-  if (session.open && session.current.request == request)
-    session.relays.push_back({value, from, proxy});
+  return session.open && session.current.request == request ? &session : nullptr;
+}
+
+void HistoryRecorder::note_arrival(const RequestId& request, NodeId server) {
+  if (Session* session = open_session_of(request)) session->last_receiver = server;
+}
+
+void HistoryRecorder::note_relayed_answer(const RequestId& request, std::int64_t value, NodeId from,
+                                          NodeId proxy) {
+  if (Session* session = open_session_of(request)) session->relays.push_back({value, from, proxy});
 }
 
 void HistoryRecorder::end_operation(Session& session, Completion outcome, std::int64_t value,

@@ -47,6 +47,9 @@ class HistoryRecorder {
   // Notes that `proxy` has received a successful answer from `from`. If that answer reaches the
   // client, the history names the server behind the proxy as the one that answered.
   void note_relayed_answer(const RequestId& request, std::int64_t value, NodeId from, NodeId proxy);
+  // Notes that a server has got a request from its client. If that times out, the history names the
+  // last such server, and not one that a retry has failed to reach.
+  void note_arrival(const RequestId& request, NodeId server);
   // Ends the open operations of a crashed client as unknown, and returns them. They have failed
   // with crash_of(client).
   std::vector<ClientOperation> crashed(NodeId client, Time at);
@@ -112,11 +115,14 @@ class HistoryRecorder {
   struct Session {
     ClientOperation current;
     std::vector<RelayedAnswer> relays;  // These belong to `current`, and are in time order.
+    NodeId last_receiver;               // See note_arrival().
     std::size_t kept_index = 0;
     bool open = false;
     bool has_jepsen_process = false;  // The session has been given a Jepsen process number.
   };
   Session& session_of(const RequestId& request);
+  // Returns null unless this request is the open one of its session.
+  Session* open_session_of(const RequestId& request);
   void end_operation(Session& session, Completion outcome, std::int64_t value, Time at);
 
   bool keeps_operations_;

@@ -357,9 +357,10 @@ struct Workload {
       field("timeout", &Workload::timeout,
             "The time after which a client gives up; the outcome is then unknown.")
           .at_least(1),
-      field("latency_limit", &Workload::latency_limit,
-            "The latency that your SLO allows. A slower request counts against the metric "
-            "availability, even if it succeeds.")
+      field(
+          "latency_limit", &Workload::latency_limit,
+          "The latency that your SLO allows. The metric availability needs it, and counts a slower "
+          "request as bad even if it succeeds.")
           .at_least(1),
       field("retry_after", &Workload::retry_after,
             "The time after which a client retries an unanswered request, at another server if "

@@ -1,5 +1,5 @@
-// The share of good requests, as in a service-level objective. A request is good if it succeeds,
-// within the latency limit if there is one.
+// The share of good requests, as in a service-level objective. A request is good if it succeeds
+// within the latency limit.
 //
 // A closed-loop session that hangs sends no further requests, so counting would hide its downtime.
 // There each request weighs as much as its part of the session's timeline: from its start to that

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/kernel/stream.h"
 #include "sim/protocol/host/effects.h"
 #include "sim/run/faults.h"
 #include "sim/run/liveness/core.h"
@@ -79,6 +80,7 @@ RunObserver::RunObserver(const Scenario& scenario, const RunDemands& demands,
       client_group_(scenario.groups.size()),
       voters_(initial_voters(scenario)),
       watches_links_(scenario.check.while_faults_stand()),
+      names_receivers_(options.recorder != nullptr && !scenario.faults.empty()),
       leader_feed_(scenario, group_of_, voters_, injector.leaders()),
       settled_by_group_(voters_.size()),
       highest_slot_by_group_(voters_.size()) {
@@ -118,6 +120,7 @@ RunObserver::RunObserver(const RunObserver& original, FaultInjector& injector)
       settled_by_group_(original.settled_by_group_),
       highest_slot_by_group_(original.highest_slot_by_group_),
       executed_by_node_(original.executed_by_node_) {
+  names_receivers_ = original.names_receivers_;
   checks_.follow_faults();
   checks_.faults() = original.checks_.faults();
 }
@@ -141,7 +144,7 @@ OccurrenceMask RunObserver::wants() const {
       mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::assertion_failed) |
       mask_of(OccurrenceKind::logged) | occurrences_wanted_by(checks_) | injector_occurrences_ |
       (watches_links_ ? connectivity_occurrences : 0) |
-      (wants_messages_ ? mask_of(OccurrenceKind::received) : 0);
+      (wants_messages_ || names_receivers_ ? mask_of(OccurrenceKind::received) : 0);
   return own | (recorder_ != nullptr ? recorder_->wants() : 0) |
          (tier_meter_ ? TierMeter::wants : 0) | (slow_request_meter_ ? SlowRequestMeter::wants : 0);
 }
@@ -249,6 +252,10 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   if (seen.what == OccurrenceKind::received) {
     injector_.leaders().received(seen.node, seen.peer, seen.cause, seen.at);
     if (history_.keeps_operations()) deliveries_.see(seen, world);
+    if (names_receivers_ && seen.payload.type == Pools::request_type) {
+      const RequestId& request = payload_as<Request>(world.pools(), seen.payload)->id;
+      if (seen.peer == request.client) history_.note_arrival(request, seen.node);
+    }
     if (history_.keeps_operations() && seen.payload.type == Pools::answer_type &&
         group_of_[seen.node.value] != client_group_) {
       const auto& [request, response, header] = world.pools().answers()[seen.payload.slot];

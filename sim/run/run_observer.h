@@ -193,6 +193,7 @@ class RunObserver final : public Observer {
   std::vector<std::map<Time, Voters>> earlier_voters_;
   FactSet membership_facts_ = Voters::interests();
   bool watches_links_ = false;
+  bool names_receivers_ = false;  // The table of failures needs to know who has got a request.
   std::uint64_t connectivity_changes_ = 0;
 
   LeaderFeed leader_feed_;

@@ -100,7 +100,20 @@ std::vector<Metric> nameable_metrics(const Scenario& scenario) {
   std::vector<Metric> all = metrics_for(scenario);
   for (const ServiceMetric& each : service_metrics())
     add_metrics(all, instances_of(each, scenario));
+  if (scenario.workload && !scenario.workload->latency_limit)
+    std::erase_if(all, [](const Metric& each) { return !key_needed_by(each.name).empty(); });
   return all;
+}
+
+std::string key_needed_by(std::string_view metric) {
+  for (const ServiceMetric& each : service_metrics()) {
+    if (each.info.name == metric && each.needs == MetricNeeds::latency_limit)
+      return formatted(
+          "{} needs workload.latency_limit, the time within which a good request "
+          "succeeds; \"failed\" counts only the failures",
+          metric);
+  }
+  return {};
 }
 
 void add_metrics(std::vector<Metric>& metrics, std::span<const Metric> more) {

@@ -54,8 +54,8 @@ inline constexpr RequestMetric request_metrics[] = {
      RequestStatistic::max},
     throughput_metric};
 
-// Says what a run must keep for a metric, although that takes memory for each request.
-enum class MetricNeeds : std::uint8_t { nothing, history, tiers };
+// Says what a metric needs: memory for each request of the run, or a key of the workload.
+enum class MetricNeeds : std::uint8_t { nothing, history, tiers, latency_limit };
 
 // A metric whose name begins like this stands for one of each tier, such as "db.p99".
 inline constexpr std::string_view any_tier_prefix = "TIER.";
@@ -90,8 +90,11 @@ std::optional<Note> caveat_on(const Metric& metric, const Scenario& scenario);
 // Returns the metrics that each run of the scenario measures. A meter that uses the name of a
 // metric above replaces that metric.
 std::vector<Metric> metrics_for(const Scenario& scenario);
-// Returns those, and the metrics that are measured on demand.
+// Returns those, and the metrics that are measured on demand. It leaves out a metric whose key the
+// scenario lacks.
 std::vector<Metric> nameable_metrics(const Scenario& scenario);
+// Returns a sentence that names the key which a metric needs, or an empty text if it needs none.
+std::string key_needed_by(std::string_view metric);
 // Appends those of `more` whose names are new.
 void add_metrics(std::vector<Metric>& metrics, std::span<const Metric> more);
 // Looks among the known metrics, and then among the percentiles.

@@ -205,7 +205,13 @@ struct ScenarioFormat::ExpectCodec {
     std::vector<Metric> metrics =
         in.are_groups_known ? nameable_metrics(s) : nameable_metrics(Scenario{});
     for (const Value& member : v.children) {
-      if (const auto metric = find_metric(member.key, metrics)) add_metrics(metrics, {&*metric, 1});
+      if (const auto metric = find_metric(member.key, metrics)) {
+        add_metrics(metrics, {&*metric, 1});
+      } else if (const std::string why = key_needed_by(member.key); !why.empty()) {
+        if (object.take(member.key)->is(Value::Kind::null)) continue;
+        in.r.error(ErrorCode::missing_key, member.at, why);
+        object.fail();
+      }
     }
     for (const Metric& each : metrics) {
       const Value* bound = object.take(each.name);

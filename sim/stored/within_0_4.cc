@@ -37,10 +37,21 @@ void widen_known_exits(Value& scenario, StoredFile&) {
   }
 }
 
+// Without a latency limit, a request that succeeded was good however long it had waited.
+void add_latency_limit(Value& scenario, StoredFile&) {
+  if (all_at(scenario, "expect.availability").empty()) return;
+  for (Value* workload : all_at(scenario, "workload")) {
+    const Value* limit = workload->find("latency_limit");
+    if (limit == nullptr || limit->is(Value::Kind::null))
+      put(*workload, "latency_limit", json(R"("24h")"));
+  }
+}
+
 }  // namespace
 
 std::vector<Migration> migrations_within_0_4() {
   return {{Part::scenario, widen_known_exits},
+          {Part::scenario, add_latency_limit},
           {Part::repro, name_end_in_repro},
           {Part::run_summary, name_ends_in_summary},
           {Part::sweep_summary, name_ends_in_summary}};

@@ -88,7 +88,7 @@ class Choice(simulator.Case):
                            "--metrics p50")
         self.assertEqual((told["choice"], told["winner"]), ("queue_limit=2 speed=1.1", None))
         self.assertEqual([each["metric"] for each in told["trade_offs"]],
-                         ["failed", "availability"])
+                         ["failed"])
 
     def test_a_cell_with_a_violation_is_never_chosen(self):
         scenario = json.loads(

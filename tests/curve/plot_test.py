@@ -230,7 +230,7 @@ class Plots(simulator.Case):
                      "--out", "down")
         self.assertTrue((self.folder / "down/plots/outages.png").exists())
         for name in "down", "raft":
-            self.assertEqual(self.drawn(name, "--metrics", "p95,availability"), {"metrics"})
+            self.assertEqual(self.drawn(name, "--metrics", "p95,longest_outage"), {"metrics"})
         run, = data.read(self.folder / "raft").series
         run.add_percentile("p50.0")
         self.assertEqual(run.metrics["p50.0"], run.metrics["p50"])

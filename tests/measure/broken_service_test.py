@@ -83,7 +83,7 @@ def draw_workload(chance, service):
     return {"start": f"{START}s", "clients": chance.choice([1, 3]), "keys": 3,
             "operations": {"write" if service.stores else "work": 1},
             "timeout": chance.choice(["500ms", "2s", "5s", "60s"]),
-            "latency_limit": chance.choice([None, None, "500ms"]),
+            "latency_limit": chance.choice([None, "500ms", "500ms"]),
             "arrivals": chance.choice([{"poisson": "20/s"}, {"periodic": "10/s"},
                                        {"closed": closed}, {"closed": closed}])}
 
@@ -106,7 +106,9 @@ def draw_break(chance, service):
 def bounds_against(seconds, service, workload, way):
     """Each bound allows half of the harm that a break of so many seconds does."""
     half, share = f"{seconds * 500}ms", seconds / (END - START)
-    bounds = {"availability": f">={100 - 50 * share:.1f}%", "longest_outage": f"<{half}"}
+    bounds = {"longest_outage": f"<{half}"}
+    if workload["latency_limit"]:
+        bounds["availability"] = f">={100 - 50 * share:.1f}%"
     if service.stores:
         bounds["write_outage"] = f"<{half}"
     if service.elects:

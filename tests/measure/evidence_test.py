@@ -5,14 +5,15 @@ import pathlib
 import pytest
 
 import simulator
-from notes import require_note, require_reason
+from notes import observed_in, require_note, require_reason
 
 RAFT = {"duration": "10s", "disk": {"flush": "1ms"},
         "nodes": {"db": {"count": 3, "algorithm": "raft", "config": {"heartbeats": "independent"}}},
         "workload": {"start": "1s", "keys": 3, "arrivals": {"poisson": "20/s"}}}
 WEB = {"duration": "20s",
        "nodes": {"web": {"algorithm": "endpoint", "config": {"service": "10ms"}}},
-       "workload": {"arrivals": {"closed": {"sessions": 1}}, "timeout": "60s"}}
+       "workload": {"arrivals": {"closed": {"sessions": 1}}, "timeout": "60s",
+                    "latency_limit": "1s"}}
 TIERS = {"duration": "5s", "workload": {"arrivals": {"poisson": "50/s"}}, "nodes": {
     "api": {"algorithm": "endpoint", "config": {
         "service": "1ms", "async": True,
@@ -63,24 +64,25 @@ class Availability(Case):
     @pytest.mark.needs("raft")
     def test_the_final_reads_are_no_part_of_a_timeline(self):
         loop = with_workload(RAFT, timeout="200ms", arrivals={"closed": {"think": "10ms"}},
+                             latency_limit="200ms",
                              final_reads={"at": "5s", "interval": "1s"})
         self.play(loop, 0, faults=[{"at": "2s", "crash": "db", "for": "1s"}])
         down = self.metric("longest_outage_ns") / 1e9
         self.assertAlmostEqual(self.metric("availability"), 1 - down / 6, delta=0.04)
 
-    def test_waiting_through_a_freeze_decides_no_bound(self):
+    def test_the_latency_limit_says_whether_waiting_is_good(self):
         frozen = WEB | {"faults": [{"at": "5s", "pause": 1, "for": "10s"}]}
-        self.play(frozen, 2, expect={"availability": ">=90%"})
-        require_reason(self.summary(), "waiting_counts_as_available", metric="availability")
-        self.play(frozen, 0, expect={"availability": ">=40%"})
-        self.play(with_workload(frozen, latency_limit="1s"), 3, expect={"availability": ">=90%"})
+        self.play(frozen, 3, expect={"availability": ">=90%"})
         self.play(with_workload(frozen, latency_limit="20s"), 0, expect={"availability": ">=90%"})
 
-    def test_the_usual_wait_for_an_answer_is_no_stall(self):
-        for service, added in ("10ms", "100ms"), ("2s", "1ms"):
-            self.play(WEB, 0, faults=[{"at": "5s", "latency": {"add": added}}],
-                      nodes={"web": {"algorithm": "endpoint", "config": {"service": service}}},
-                      expect={"availability": "100%"})
+    def test_without_that_limit_there_is_no_availability(self):
+        plain, key = with_workload(WEB, latency_limit=None), "workload.latency_limit"
+        self.play(plain, 0, faults=self.KILL)
+        self.assertIsNone(self.metric("availability"))
+        self.play_error(plain, "missing_key", key, expect={"availability": ">=90%"})
+        for verb in "run", "sweep":
+            self.play_error(plain, "missing_key", key, code=64, verb=verb,
+                            options="--metrics availability")
 
     def test_a_workload_that_stops_in_an_outage_shows_no_last_failure(self):
         dead = with_workload(WEB, stop="9s", timeout="500ms") | {
@@ -98,10 +100,21 @@ class Leaders(Case):
     LIMIT = {"failover_time": "<1s"}
     QUICK = {"at": "2s", "crash": "leader", "for": "1s"}
 
-    def test_a_run_that_keeps_its_leader_has_a_failover_time_of_zero(self):
-        self.play(RAFT, 0, expect={"failover_time": "0s"},
-                  faults=[{"at": "2s", "crash": "follower"}])
-        self.assertEqual(self.metric("failover_time_ns"), 0)
+    def test_a_run_that_keeps_its_leader_has_only_the_wait_for_a_write(self):
+        self.play(RAFT, 0, faults=[{"at": "2s", "crash": "follower"}])
+        self.assertEqual(self.metric("failover_time_ns"), self.metric("write_outage_ns"))
+        self.play(with_workload(RAFT, operations={"read": 1}), (0, 2))
+        self.assertEqual(self.metric("failover_time_ns"), self.metric("longest_outage_ns"))
+
+    def test_a_cut_does_not_excuse_an_outage_that_was_already_too_long(self):
+        for limit, code in ("<1s", 3), ("<3s", 2):
+            self.play(RAFT, code, options="--until 6s", expect={"failover_time": limit},
+                      faults=[{"at": "2s", "pause": "db", "for": "2s"}])
+
+    def test_the_wait_for_the_first_leader_is_no_failover(self):
+        slow = {"count": 3, "algorithm": "raft", "config": {"election_timeout": ["2s", "3s"]}}
+        self.play(with_workload(RAFT, start="0s"), 0, nodes={"db": slow}, expect=self.LIMIT)
+        self.assertGreater(self.metric("write_outage_ns"), 1.5e9)
 
     def test_a_quick_failover_hides_no_leader_that_hangs_for_good(self):
         for at in "5s", "9900ms":
@@ -114,39 +127,13 @@ class Leaders(Case):
                   faults=[{"at": "3s", "disk_stall": "leader", "for": "4s"}])
         self.assertAlmostEqual(self.metric("failover_time_ns"), 4e9, delta=0.5e9)
 
-    def test_failures_under_a_leader_convict_nobody_and_pass_no_bound(self):
-        cut = with_workload(RAFT, timeout="500ms") | {
-            "faults": [{"at": "3s", "isolate": "c1", "for": "3s"}]}
-        self.play(cut, 2, expect=self.LIMIT)
-        require_reason(self.summary(), "outage_under_leader")
-        self.play(cut, 0, expect={"failover_time": "<5s"})
-
-    def test_a_leader_with_a_very_slow_disk_passes_no_bound(self):
-        self.play(with_workload(RAFT, timeout="60s", operations={"write": 1}), 2, expect=self.LIMIT,
-                  faults=[{"at": "3s", "slow_disk": {"nodes": "leader", "flush": "4s"},
-                           "for": "4s"}])
-        require_reason(self.summary(), "outage_under_leader")
-
-    def test_a_disk_that_hangs_after_the_workload_leaves_its_leader_untested(self):
-        self.play(with_workload(RAFT, stop="4s"), 2, expect=self.LIMIT,
-                  faults=[{"at": "5s", "disk_stall": "leader"}])
-        require_reason(self.summary(), "leader_untested")
-
-    def test_a_client_that_is_slow_to_find_the_new_leader_lengthens_no_failover(self):
-        slow = with_workload(RAFT, arrivals={"closed": {}}, retry_after=None, timeout="3s",
-                             stop=None)
-        self.play(slow, 0, expect=self.LIMIT, faults=[{"at": "2s", "crash": "leader", "for": "1s"}])
-        self.assertGreater(self.metric("longest_outage_ns"), 2e9)
-
-    def test_a_client_that_waits_at_a_dead_follower_accuses_no_leader(self):
-        script = [{"at": f"{at}s", "write": at, "server": 1 if at in (3, 9) else 3}
-                  for at in range(3, 10)]
-        stuck = RAFT | {"nodes": {"db": {"count": 3, "algorithm": "raft"}}, "expect": self.LIMIT,
-                        "workload": {"script": script, "timeout": "2s", "retry_after": None},
-                        "faults": [{"at": "0s", "crash": "n3"}]}
-        self.play(stuck, 0)
-        self.assertGreaterEqual(self.metric("longest_outage_ns"), 5e9)
-        self.assertEqual(self.metric("failover_time_ns"), 0)
+    def test_a_leader_that_serves_nobody_misses_the_bound_whatever_the_fault(self):
+        for fault in ({"isolate": "c1"}, {"latency": {"add": "4s", "to": "leader"}},
+                      {"slow_disk": {"nodes": "leader", "flush": "4s"}}):
+            for at in "500ms", "3s":
+                self.play(with_workload(RAFT, operations={"write": 1}), 3, expect=self.LIMIT,
+                          faults=[{"at": at, "for": "4s", **fault}],
+                          check=[{"except": "linearizable"}])
 
     def test_a_world_in_which_nothing_happens_any_more_misses_any_limit(self):
         self.play({"duration": "2s", "nodes": RAFT["nodes"], "expect": {"failover_time": "<1h"},
@@ -168,6 +155,40 @@ class Leaders(Case):
         scenario = RAFT | {"faults": [{"at": "5s", "crash": "leader", "for": "1s"}]}
         answer = self.compare(scenario, "--vary faults.0.at=5s,9950ms --metrics failover_time")
         self.assertIsNone(answer.get("winner"))
+
+
+@pytest.mark.needs("raft", "balancing")
+class Failures(Case):
+    def first_row(self):
+        return self.summary()["failures"][0]
+
+    def test_a_timeout_names_the_last_server_that_got_the_request(self):
+        self.play(RAFT, 0)
+        leader = self.summary()["findings"][0]["message"].split()[0]
+        others = [each for each in ("n1", "n2", "n3") if each != leader]
+        for timeout in "900ms", "1100ms", "1400ms":
+            self.play(with_workload(RAFT, timeout=timeout), 0,
+                      faults=[{"at": "3s", "partition": [[leader, "c1"], others], "for": "2s"}])
+            self.assertEqual(self.first_row()["top_server"], leader)
+
+    def test_a_denied_retry_names_its_budget(self):
+        db = {"count": 2, "algorithm": "endpoint"}
+        budget = {"retries": 3, "per_try_timeout": "20ms", "retry_budget": {"tokens": 0}}
+        for front, setting in (
+                ({"algorithm": "balancer", "members": ["db"], "config": budget}, "retry_budget"),
+                ({"algorithm": "endpoint", "config": {"calls": [{"to": "db", **budget}]}},
+                 "calls.0.retry_budget")):
+            self.play(TIERS, 0, nodes={"api": front, "db": db},
+                      faults=[{"at": "1s", "latency": {"add": "50ms", "to": "db"}}])
+            self.assertEqual(self.first_row()["setting"], f"nodes.api.config.{setting}")
+        self.play(with_workload(RAFT, retry_budget="1%"), 0, faults=[{"at": "3s", "pause": "db"}])
+        self.assertEqual(self.first_row()["setting"], "workload.retry_budget")
+
+    def test_an_outage_shows_what_its_requests_met(self):
+        self.play(with_workload(RAFT, timeout="500ms"), 0,
+                  faults=[{"at": "3s", "isolate": "c1", "for": "3s"}])
+        simulator.require_entry(observed_in(self.summary()), "message", "workload.timeout",
+                                code="requests_failed")
 
 
 @pytest.mark.needs("raft")
@@ -238,7 +259,8 @@ class Harm(Case):
         self.assertIn("longest_outage", [each["metric"] for each in answer["trade_offs"]])
 
     def test_the_headline_leads_with_the_larger_harm(self):
-        many = with_workload(WEB, clients=10, arrivals={"poisson": "50/s"}, timeout="5s")
+        many = with_workload(WEB, clients=10, arrivals={"poisson": "50/s"}, timeout="5s",
+                             latency_limit=None)
         for frozen, cut, code in ("4s", "1s", "outage"), ("100ms", "12s", "partial_outage"):
             self.play(many, 0, faults=[{"at": "1s", "pause": 1, "for": frozen},
                                        {"at": "7s", "isolate": "c1", "for": cut}])

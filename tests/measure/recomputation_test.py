@@ -79,7 +79,7 @@ def time_covered(request, requests, crashes, end):
 
 def availability(requests, endings, workload, trace, end):
     """`endings` are the same requests in a longer run, in which all of them end."""
-    limit = nanoseconds(workload["latency_limit"]) if workload["latency_limit"] else math.inf
+    limit = nanoseconds(workload["latency_limit"])
     crashes = crashes_in(trace)
     good = counted = 0
     for request, ending in zip(requests, endings):
@@ -244,57 +244,12 @@ def longest_stretch(periods):
     return max((end - start for end, start in starts.items()), default=None)
 
 
-def stalls_in(trace, end):
-    """Returns the node, the start and the end of each stall of a disk."""
-    stalls, depth = [], collections.Counter()
-    for each in trace:
-        if each["what"] in ("imposed", "lifted") and each["name"] == "stall":
-            node, begins = each["node"], each["what"] == "imposed"
-            depth[node] += 1 if begins else -1
-            if begins and depth[node] == 1:
-                stalls.append([node, each["time"], end])
-            elif depth[node] == 0:
-                next(stall for stall in reversed(stalls) if stall[0] == node)[2] = each["time"]
-    return stalls
-
-
-def times_with_hanging_disks(requests, trace, end, failovers, members):
-    """Yields each outage's downtime, and for how much of its part after any failover the disks of
-    the leader or of half of the group hung."""
-    stalls = stalls_in(trace, end)
-    elections = [(each["time"], each["node"]) for each in trace
-                 if each["what"] == "stated" and each["name"] == "elected"]
-    for moment in [end, *(each.end for each in requests if each.outcome == "ok")] if stalls else []:
-        downtime, last = outage_before(moment, requests)
-        if not last or not elections or elections[0][0] >= moment:
-            continue
-        stop = min(last.end, moment)
-        success = max((each.end for each in requests if each.outcome == "ok" and each.end < moment),
-                      default=0)
-        start = max(success, min(each.start for each in requests if each.end > success),
-                    *(until for since, until in failovers if since <= stop))
-        hung = {node: max([0, *(min(until, stop) - max(since, start)
-                                for other, since, until in stalls if other == node)])
-                for node in members}
-        leader = max(each for each in elections if each[0] < stop)[1]
-        yield downtime, max(hung.get(leader, 0), sorted(hung.values())[len(members) // 2])
-
-
-def failover_time(summary, failovers, outages, final_downtime, algorithm):
-    """`outages` are those of times_with_hanging_disks()."""
-    resolved = json.loads(pathlib.Path("out/scenario.resolved.json").read_text())
-    config = resolved["nodes"]["db"]["config"]
-    if algorithm == "replica":
-        timeout = nanoseconds(config["max_lag"])
-    else:
-        timeout = nanoseconds((config.get("election_timeout") or config["view_change_timeout"])[1])
-    exact = max([longest_stretch(failovers) or 0,
-                 *(hung for downtime, hung in outages if downtime > timeout)])
-    if "failover_time_ns" not in summary.get("lower_limits", []):
-        return exact
-    # Whether the service counts as down at the end rests on a statistical test.
-    most = max(exact, final_downtime)
-    return pytest.approx((exact + most) / 2, abs=(most - exact) / 2)
+def failover_time(failovers, writes, trace, end):
+    first_election = min(each["time"] for each in trace if each.get("name") == "elected")
+    before = max(0, first_election - writes[0].start) if writes else 0
+    successes = sorted(each.end for each in writes if each.outcome == "ok")
+    first, *later = (outage_before(moment, writes)[0] for moment in [*successes, end])
+    return max(longest_stretch(failovers) or 0, first - before, *later)
 
 
 @pytest.mark.parametrize("number", everyday.NUMBERS[:12])
@@ -335,9 +290,6 @@ def test_each_metric_follows_from_the_result_files(number):
     messages = sum(each["what"] == "sent" for each in trace)
     leaders = Leaders(scenario["nodes"])
     failovers = list(leaders.failovers(trace, end, [requests, writes]))
-    outages = [each for some in (requests, writes)
-               for each in times_with_hanging_disks(some, trace, end, failovers, leaders.members)]
-    final_downtime = max(end - down_since(end, some) for some in (requests, writes))
     longer = everyday.run(scenario | {"duration": f"{end + nanoseconds(workload['timeout'])}ns"},
                           trace="facts")
     endings = read_requests(trace, longer["time"])[:len(requests)]
@@ -345,13 +297,12 @@ def test_each_metric_follows_from_the_result_files(number):
         "throughput": pytest.approx(1e9 * successes / (end - nanoseconds(workload["start"])),
                                     abs=1e-3),
         "availability": pytest.approx(availability(requests, endings, workload, trace, end),
-                                      abs=1e-6),
+                                      abs=1e-6) if workload["latency_limit"] else None,
         "longest_outage_ns": longest_outage(requests, end),
         "write_outage_ns": longest_outage(writes, end) if writes else None,
         "last_failure_ns": max((min(each.end, end) for each in endings if each.outcome != "ok"),
                                default=0),
-        "failover_time_ns": failover_time(summary, failovers, outages, final_downtime,
-                                          scenario["nodes"]["db"]["algorithm"])
+        "failover_time_ns": failover_time(failovers, writes or requests, trace, end)
         if leaders.elections else None,
         "catch_up_time_ns": catch_up_time(trace, summary, leaders.members, scenario["nodes"]["db"]),
         "elections": leaders.elections if leaders.elections or leaders.candidacies else None,

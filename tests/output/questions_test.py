@@ -15,7 +15,7 @@ pytestmark = pytest.mark.area
 MS = 1_000_000
 STORE = {"duration": "8s", "nodes": {"db": {"count": 5, "algorithm": "raft"}},
          "workload": {"clients": 3, "start": "1s", "arrivals": {"poisson": "100/s"},
-                      "timeout": "1s"}}
+                      "timeout": "1s", "latency_limit": "1s"}}
 CRASH = [{"at": "3s", "crash": "leader"}]
 QUICK = "--no-plot --seeds 1 --requests 4000 "
 
@@ -32,7 +32,8 @@ def pool(groups, rate, **config):
     return {"duration": "10s", "network": {"latency": "10us"},
             "nodes": {"lb": {"algorithm": "balancer", "members": list(groups), "config": config},
                       **nodes},
-            "workload": {"clients": 2, "arrivals": {"poisson": f"{rate}/s"}}}
+            "workload": {"clients": 2, "arrivals": {"poisson": f"{rate}/s"},
+                         "latency_limit": "5s"}}
 
 
 class Case(simulator.Case):
@@ -79,15 +80,19 @@ class Outages(Case):
         for row in self.rows("runs.csv"):
             self.assertGreater(int(row["longest_outage_ns"]), int(row["failover_time_ns"]) / 2)
 
+    def require_failover(self, told):
+        self.assertEqual(told["metrics"]["failover_time_ns"],
+                         max(self.next_election(), told["metrics"]["write_outage_ns"]))
+
     def test_how_long_does_a_failover_take(self):
         for algorithm in "raft", "multi_paxos", "viewstamped_replication":
             told = self.ask(store(algorithm), faults=CRASH)
-            self.assertEqual(told["metrics"]["failover_time_ns"], self.next_election())
+            self.require_failover(told)
             self.assertNotIn("final_outage", told)
 
     def test_the_election_at_boot_is_neither_a_failover_nor_a_finding(self):
         told = self.ask(STORE, "--set workload.start=0s")
-        self.assertEqual(told["metrics"]["failover_time_ns"], 0)
+        self.assertLess(told["metrics"]["failover_time_ns"], told["metrics"]["write_outage_ns"])
         self.assertEqual((told["outages"], told["metrics"]["availability"]), ([], 1))
 
     def test_a_slow_service_is_not_down(self):
@@ -106,19 +111,18 @@ class Outages(Case):
         for fault in ({"loss": {"rate": "100%", "from": "leader"}}, {"clog": {"nodes": "leader"}},
                       {"loss": {"rate": "100%"}, "for": "2s"}, {"isolate": "leader"}):
             told = self.ask(STORE, faults=[{"at": "3s", **fault}])
-            self.assertAlmostEqual(told["metrics"]["failover_time_ns"], self.next_election(),
-                                   delta=40 * MS, msg=fault)
+            self.require_failover(told)
 
     def test_a_second_cut_of_the_same_link_does_not_restart_the_failover(self):
         faults = [{"at": "3s", "isolate": "leader"}, {"at": "3.1s", "cut": {"from": 2, "to": 3}}]
         told = self.ask(STORE, faults=faults)
-        self.assertEqual(told["metrics"]["failover_time_ns"], self.next_election())
+        self.require_failover(told)
 
     def test_a_limit_on_the_failover_needs_a_leader_at_the_end(self):
         expect = {"verdict": "held", "failover_time": "<1s"}
         self.ask(STORE, expect=expect)
         self.ask(STORE, expect=expect, faults=[{"at": "7950ms", "crash": "db"}], code=3)
-        self.ask(simulator.shipped("locks/master_failover"), expect=expect, code=2)
+        self.ask(simulator.shipped("locks/master_failover"), expect=expect, code=3)
         told = self.ask(STORE, "--seeds 11..13", "sweep",
                         faults=[{"at": "7950ms", "crash": "leader"}])
         self.assertRegex(told["outage"], r" 3 \D*failover_time")
@@ -126,7 +130,7 @@ class Outages(Case):
     def test_long_jobs_among_quick_reads_are_no_outages(self):
         for options in "", "--until 16s":
             told = self.ask(simulator.shipped("locks/chubby"), options, expect=None)
-            self.assertEqual(told["metrics"]["availability"], 1)
+            self.assertEqual(told["metrics"]["failed"], 0)
 
     def test_the_servers_of_shards_have_no_quorum_to_lose(self):
         told = self.ask(simulator.shipped("placement/zone_outage"))
@@ -237,8 +241,7 @@ class Outages(Case):
 
     def test_a_failover_includes_the_time_until_a_hanging_disk_is_noticed(self):
         told = self.ask(STORE, faults=[{"at": "3s", "disk_stall": "leader"}])
-        self.assertAlmostEqual(told["metrics"]["failover_time_ns"], self.next_election(),
-                               delta=60 * MS)
+        self.require_failover(told)
 
     def test_a_client_of_a_closed_loop_that_hangs_has_an_outage(self):
         workload = STORE["workload"] | {"timeout": "9s", "arrivals": {"closed": {"think": "20ms"}}}
@@ -290,14 +293,14 @@ class Outages(Case):
         scenario["workload"] = STORE["workload"] | {"operations": {"read": 40, "write": 1}}
         # Writes go on only in the runs in which both stalls hit the same disk.
         stalls = [{"at": "500ms", "disk_stall": victim} for victim in (1, "random")]
-        self.ask(scenario, "--seeds 1..30 --profile none --until 7s", "sweep", 2, faults=stalls)
+        self.ask(scenario, "--seeds 1..30 --profile none --until 5s", "sweep", 2, faults=stalls)
         self.assertEqual(self.summary()["starved"], 0)
 
-    def test_an_outage_that_ends_soon_after_the_workload_meets_its_limit(self):
+    def test_an_outage_that_outlasts_the_workload_leaves_its_limit_undecided(self):
         scenario = pool({"app": (1, "1ms")}, 100) | {"expect": {"longest_outage": "<4s"}}
         scenario["workload"] |= {"stop": "3s", "timeout": "100ms"}
-        self.ask(scenario, faults=[{"at": "2s", "crash": "lb", "for": "3s"}])
-        self.ask(scenario, code=2, faults=[{"at": "2s", "crash": "lb", "for": "5s"}])
+        self.ask(scenario, faults=[{"at": "2s", "crash": "lb", "for": "500ms"}])
+        self.ask(scenario, code=2, faults=[{"at": "2s", "crash": "lb", "for": "3s"}])
 
     def test_the_shipped_durable_stores_lose_no_write(self):
         for name in "craq", "quorum_store", "last_replica_standing":
@@ -328,8 +331,9 @@ class Outages(Case):
     def test_a_lossy_service_whose_last_request_fails_is_not_down(self):
         scenario = pool({"app": (1, "1ms")}, 100) | {"network": {"loss": "5%"}}
         scenario["workload"] |= {"stop": "3s", "timeout": "1s", "retry_after": "1s"}
-        self.ask(scenario, "--seeds 1..100 --profile none", "sweep",
-                 expect={"longest_outage": "<4s"})
+        told = self.ask(scenario, "--seeds 1..100 --profile none", "sweep", code=2,
+                        expect={"longest_outage": "<4s"})
+        self.assertEqual(told["missed"], 0)
 
     def test_a_fault_that_met_no_request_tested_nothing(self):
         early = {"at": "100ms", "crash": 1, "for": "200ms"}

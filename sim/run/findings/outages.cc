@@ -184,6 +184,14 @@ void add_observations(const MeasuredRun& run, OutageReport& report) {
   if (is_during({until - length, until}) && until <= outage.to && run.service.has_node(path.from))
     report.observations.push_back(
         {"tcp_backoff", formatted("TCP was backing off until {}", to_brief_text(until))});
+  if (report.requests.kind != RequestSet::Kind::all) return;
+  const std::vector<FailureRow> met =
+      failure_rows(run.observer.metrics().failures_in(outage), run.scenario);
+  if (met.empty()) return;
+  report.observations.push_back(
+      {"requests_failed",
+       formatted("{} of {}: {}", with_commas(met.front().count),
+                 counted(outage.failures, "failure"), met.front().label.text())});
 }
 
 // Returns a text such as "writes failed for 8.95 s".
@@ -252,23 +260,30 @@ std::uint64_t harm_of(const OutageReport& report, const MeasuredRun& run) {
   return MetricValue::quotient(MetricUnit::share, part, whole).value;
 }
 
-// Returns the worst outage, or else the availability if the bad requests outweigh that outage.
+// Returns the worst outage, or else the share of the bad requests if they outweigh that outage.
 //
 // An outage of some requests leads if it explains at least half of the bad ones, because it says
 // more. Any other outage leads if most of its requests are not among the bad ones, as they waited
 // and then succeeded. The wait for the service to boot is no harm.
 std::optional<Note> largest_harm(const MeasuredRun& run, const std::vector<OutageReport>& reports,
                                  const MetricValue& availability) {
-  const std::uint64_t bad =
-      availability.is_observed() ? availability_metric.calm_value - availability.value : 0;
-  const std::string reduced =
-      bad == 0 ? "" : "availability is " + metric_words(MetricUnit::share, availability.value);
+  const std::uint64_t failures = run.aftermath.failure_latencies.count();
+  std::uint64_t bad = 0;
+  std::string reduced;
+  if (availability.is_observed() && availability.value < availability_metric.calm_value) {
+    bad = availability_metric.calm_value - availability.value;
+    reduced = "availability is " + metric_words(MetricUnit::share, availability.value);
+  } else if (failures > 0) {
+    const std::uint64_t all = failures + run.aftermath.latencies.count();
+    bad = std::max<std::uint64_t>(1, MetricValue::quotient(MetricUnit::share, failures, all).value);
+    // The headline leads with a greater share anyway.
+    if (2 * failures <= all) reduced = share_text(failures, all) + " of the requests failed";
+  }
   const auto has_partial_failures = [](const OutageReport& each) {
     return each.requests.kind != RequestSet::Kind::all && each.has_failures;
   };
   const auto harm = [&](const OutageReport& each) {
-    const bool has_most_failures =
-        2 * each.outage.failures >= run.aftermath.failure_latencies.count();
+    const bool has_most_failures = 2 * each.outage.failures >= failures;
     return has_partial_failures(each) && has_most_failures ? std::max(each.harm, bad) : each.harm;
   };
   const OutageReport* worst = nullptr;
@@ -283,7 +298,7 @@ std::optional<Note> largest_harm(const MeasuredRun& run, const std::vector<Outag
                ? Note("outage", joined({text, reduced}, "; "))
                : Note("partial_outage", text);
   }
-  return bad == 0 ? std::nullopt : std::optional(Note("reduced_availability", reduced));
+  return reduced.empty() ? std::nullopt : std::optional(Note("reduced_availability", reduced));
 }
 
 // Says that a bound on the count or a percentile of requests cannot show an outage of a closed
@@ -306,7 +321,7 @@ std::optional<Note> note_on_omitted_requests(const Scenario& scenario,
   if (bound == bounds.end() || std::ranges::any_of(bounds, sees_outages)) return {};
   return Note("coordinated_omission",
               formatted("a closed loop sends few requests into an outage, so {} hardly shows it; "
-                        "bound availability or longest_outage too",
+                        "bound longest_outage or availability too",
                         bound->metric.name),
               "expect." + bound->metric.name);
 }

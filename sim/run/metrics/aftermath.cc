@@ -148,7 +148,7 @@ Aftermath Continuation::finish_open_requests() {
   const auto at_end = [&](OutageOf which) {
     const FinalOutage last = final_outage(which);
     return ServiceAtEnd{last.outage.failures > 0 && is_down_at_end(run_, which),
-                        last.latest_request};
+                        (which == OutageOf::writes ? write_outage_ : outage_).latest_request()};
   };
   aftermath_.all_requests = at_end(OutageOf::all_requests);
   aftermath_.writes = at_end(OutageOf::writes);
@@ -180,8 +180,7 @@ FinalOutage Continuation::final_outage(OutageOf which) const {
       !outage.is_final || ends_with_workload || (is_ongoing_but_idle && outage.failures == 0);
   // If the request that began last has succeeded, the service was alive after all the failed ones
   // were sent. An answer that merely arrived last may have been in flight when the service died.
-  return {outage, has_ended, ends_with_workload && last.latest_request().has_failed(),
-          last.latest_request()};
+  return {outage, has_ended, ends_with_workload && last.latest_request().has_failed()};
 }
 
 bool Continuation::was_open(const ClientOperation& op) const {

@@ -53,7 +53,6 @@ struct FinalOutage {
   // or the workload may be over.
   bool has_ended = true;
   bool outlasts_workload = false;  // It has ended only because the workload has.
-  LatestRequest latest_request;
 };
 
 // A copy of the run that goes on past the end of the duration, without checks. The run must stand

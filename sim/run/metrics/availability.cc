@@ -4,16 +4,10 @@
 #include <span>
 #include <vector>
 
-#include "sim/base/rounded.h"
-#include "sim/base/text.h"
 #include "sim/run/metrics/run_metric.h"
 
 namespace ballast {
 namespace {
-
-// People wait about this long before they take a service for down. A shorter outage in which
-// nothing fails is latency, which only workload.latency_limit can make a matter of availability.
-constexpr Duration min_stall = 1_s;
 
 // Gives each request of a closed loop the time from its start to the next request of its session.
 // So a client that is refused within a millisecond, and then pauses for 100 ms, is down for all of
@@ -119,28 +113,14 @@ class SessionTimelines {
   mutable std::vector<std::size_t> client_pauses_;
 };
 
-// Returns nothing if the run without faults ends early.
-std::optional<Duration> longest_outage_without_faults(const RunView& original) {
-  Scenario calm = original.scenario;
-  calm.faults.clear();
-  calm.statistics.reset();
-  calm.until = original.world.now() - Time{};
-  const ServiceReport service = run(calm, original.demands.for_measuring()).service;
-  if (service.measured_until < original.world.now() || !service.longest_outage) return std::nullopt;
-  return service.longest_outage->downtime();
-}
-
 class Availability final : public RunMetric, public OperationListener {
  public:
-  Availability(const RunView& run, const Metric&)
-      : clients_(run.observer.metrics()), ended_(empty_availability(run.scenario)) {
-    if (ended_.weighs_by_time) timelines_.emplace(run);
+  Availability(const RunView& run, const Metric&) : ended_(empty_availability(run.scenario)) {
+    if (ended_.weighs_by_time && run.scenario.workload->latency_limit) timelines_.emplace(run);
   }
 
   void on_operation(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
-    const Outage* outage = clients_.just_ended(OutageOf::all_requests);
-    if (outage != nullptr && outage->downtime() >= min_stall) stalls_.push_back(outage->downtime());
     if (timelines_) {
       timelines_->record(line, ended_);
     } else if (!line.invocation && !line.is_abandoned) {
@@ -149,6 +129,9 @@ class Availability final : public RunMetric, public OperationListener {
   }
 
   MetricValue value(const MeasuredRun& run) const override {
+    if (run.scenario.workload && !run.scenario.workload->latency_limit)
+      return MetricValue{}.because("no_latency_limit", "no time says when a request is too slow",
+                                   "set workload.latency_limit");
     AvailabilityTally tally = ended_;
     if (timelines_) timelines_->end_all(tally);
     tally.good += run.aftermath.open_requests.availability.good;
@@ -157,51 +140,14 @@ class Availability final : public RunMetric, public OperationListener {
     return share ? MetricValue::exact(*share) : no_requests();
   }
 
-  // Without a latency limit, a request that waits through a frozen service is good. A bound must
-  // not be met by that default alone. So it is left undecided if the faults have stalled the
-  // service for a greater share of the run than the bound allows. A rerun without the faults tells
-  // a stall from the usual wait for the answer of a slow service.
-  MetricValue follow(const MeasuredRun& run, Continuation&,
-                     const Requirement& bound) const override {
-    const MetricValue share = value(run);
-    const bool has_floor =
-        bound.sign().starts_with('>') || bound.bound == availability_metric.calm_value;
-    if (bound.status_for(share) != BoundStatus::met || !has_floor ||
-        run.scenario.workload->latency_limit || run.injector.history().empty())
-      return share;
-    const auto is_allowed = [&](Duration stalled) {
-      const Wide whole = clients_.throughput(run.world.now()).ns;
-      const Wide up = whole - std::min(whole, static_cast<Wide>(stalled.ns));
-      return whole == 0 ||
-             bound.is_met_by(static_cast<std::uint64_t>(up * scale_of(MetricUnit::share) / whole));
-    };
-    if (is_allowed(time_in_stalls(run, min_stall))) return share;
-    const Duration usual = longest_outage_without_faults(run).value_or(Duration{});
-    const Duration stalled = time_in_stalls(run, std::max(min_stall, usual * 2));
-    if (is_allowed(stalled)) return share;
-    return MetricValue{}.because(
-        "waiting_counts_as_available",
-        formatted("the service stalled for {}, but the requests that waited count as good",
-                  rounded(stalled)),
-        "say in workload.latency_limit how long a good request may take");
-  }
-
  private:
-  Duration time_in_stalls(const RunView& run, Duration at_least) const {
-    const Duration last = clients_.outages().ongoing(run.world.now()).value_or(Outage{}).downtime();
-    Duration sum = last >= at_least ? last : Duration{};
-    for (const Duration each : stalls_) sum += each >= at_least ? each : Duration{};
-    return sum;
-  }
-
-  const ClientMetrics& clients_;
   AvailabilityTally ended_;
   std::optional<SessionTimelines> timelines_;
-  std::vector<Duration> stalls_;  // Holds the downtimes of at least min_stall.
 };
 
 const RegisterMetric<Availability> registered_availability({.info = availability_metric,
-                                                            .rank = 40});
+                                                            .rank = 40,
+                                                            .needs = MetricNeeds::latency_limit});
 
 }  // namespace
 

@@ -10,7 +10,7 @@ inline constexpr MetricInfo availability_metric{
     .name = "availability",
     .unit = MetricUnit::share,
     .summary =
-        "The share of requests that succeeded, within workload.latency_limit if that is given. In "
+        "The share of requests that succeeded within workload.latency_limit, which it needs. In "
         "a closed loop, a request weighs as much as the time from its start to the next request of "
         "its session. Requests that end because their own client crashed do not count, and open "
         "ones count as they would end.",

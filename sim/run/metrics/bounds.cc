@@ -45,8 +45,10 @@ Claim judge_bound(const Requirement& bound, const MetricValue& value, const RunO
   };
   const BoundStatus status = bound.status_for(value);
   const bool is_violated = !outcome.violations.empty();
-  // The rest of a run that was cut short could have changed the value either way.
-  if (why_partial && !is_violated && (status == BoundStatus::met || outcome.cut_short)) {
+  // The rest of a run that was cut short could have changed the value, but no lower limit.
+  const bool stays_missed = status == BoundStatus::missed && !value.is_exact();
+  if (why_partial && !is_violated && !stays_missed &&
+      (status == BoundStatus::met || outcome.cut_short)) {
     return claim(ClaimState::undecided,
                  why_partial->labelled(bound.metric.name + " cannot be judged")
                      .with("metric", bound.metric.name));

@@ -30,10 +30,12 @@ void ClientMetrics::record(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   if (steady_state_ && collects_statistics_) update_steady_state(line);
   if (injector_.history().size() != faults_seen_) note_idle_period(line);
-  ended_outage_ = outages_.record(line.what(), line.at());
-  ended_write_outage_ =
-      is_write(op.operation) ? write_outages_.record(line.what(), line.at()) : nullptr;
-  if (partial_outages_) partial_outages_->record(line, ended_outage_);
+  const Outage* ended = outages_.record(line.what(), line.at());
+  if (is_write(op.operation)) write_outages_.record(line.what(), line.at());
+  if (partial_outages_) {
+    partial_outages_->record(line, ended);
+    note_failures(line, ended);
+  }
   OperationTally& tally = operations_[op.operation];
   if (line.invocation) {
     ++tally.invoked;
@@ -50,6 +52,21 @@ void ClientMetrics::record(const HistoryLine& line) {
   if (!takes_samples_) return;
   interval_latencies_.record(history_.charged_latency(op.outcome, waited));
   if (line.failure) ++interval_failures_[line.failure];
+}
+
+void ClientMetrics::note_failures(const HistoryLine& line, const Outage* ended) {
+  if (line.what() == RequestEvent::failed) ++failures_since_success_[line.failure];
+  if (ended == nullptr || failures_since_success_.empty()) return;
+  const std::optional<Outage> longest = outages_.longest_after_first_success(line.at());
+  if (ended->is_first || (longest && longest->from == ended->from))
+    failures_by_outage_[ended->from] = failures_since_success_;
+  failures_since_success_.clear();
+}
+
+FailureCounts ClientMetrics::failures_in(const Outage& outage) const {
+  if (outage.is_final) return failures_since_success_;
+  const auto found = failures_by_outage_.find(outage.from);
+  return found == failures_by_outage_.end() ? FailureCounts{} : found->second;
 }
 
 void ClientMetrics::note_idle_period(const HistoryLine& line) {

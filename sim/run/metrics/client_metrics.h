@@ -38,12 +38,11 @@ class ClientMetrics {
   const OutageTracker& outages(OutageOf which = OutageOf::all_requests) const {
     return which == OutageOf::writes ? write_outages_ : outages_;
   }
+  // Returns why the requests of an outage have failed. Only a recorded run knows that, for the
+  // longest outages of all requests and the ongoing one.
+  FailureCounts failures_in(const Outage& outage) const;
   const LatestRequest& latest_request(OutageOf which) const {
     return which == OutageOf::writes ? latest_write_ : latest_request_;
-  }
-  // Returns the outage that the latest line has ended, or null.
-  const Outage* just_ended(OutageOf which) const {
-    return which == OutageOf::writes ? ended_write_outage_ : ended_outage_;
   }
   // Returns the worst outage that hit only some requests, such as the writes or those to one shard.
   // REQUIRES that the constructor got `takes_samples`.
@@ -64,6 +63,7 @@ class ClientMetrics {
 
  private:
   void update_steady_state(const HistoryLine& line);
+  void note_failures(const HistoryLine& line, const Outage* ended);
   void note_idle_period(const HistoryLine& line);
 
   const HistoryRecorder& history_;
@@ -71,11 +71,11 @@ class ClientMetrics {
   const std::optional<Workload>& workload_;
   OutageTracker outages_;
   OutageTracker write_outages_;
-  const Outage* ended_outage_ = nullptr;
-  const Outage* ended_write_outage_ = nullptr;
   LatestRequest latest_request_;
   LatestRequest latest_write_;
   std::optional<PartialOutages> partial_outages_;
+  FailureCounts failures_since_success_;
+  std::map<Time, FailureCounts> failures_by_outage_;  // The key is the outage's start.
   std::size_t faults_seen_ = 0;
   // The periods without an open request, in the order of time. Only those in which a fault began
   // are kept, so that the list does not grow with the requests.

@@ -15,6 +15,8 @@ constexpr MetricInfo elections_metric{
 
 class ElectionCount final : public RunMetric {
  public:
+  bool only_grows() const override { return true; }
+
   MetricValue value(const MeasuredRun& run) const override {
     std::uint64_t elections = 0;
     for (const Tenure& each : run.observer.leaders().tenures())

@@ -29,6 +29,8 @@ class LastFailure final : public RunMetric, public OperationListener {
     return last;
   }
 
+  bool only_grows() const override { return true; }
+
  private:
   static bool fails_at_end(const MeasuredRun& run) {
     return run.aftermath.open_requests.failures > 0 || run.aftermath.all_requests.is_down;

@@ -78,6 +78,7 @@ std::span<const Requirement> Measurement::bounds() const {
 Report Measurement::end_duration(std::vector<TierReport> tiers) {
   service_.emplace(run_);
   values_ = {};
+  is_cut_short_ = run_.status.is_cut_short || run_.scenario.length() < run_.scenario.duration;
   followed_.assign(bounds().size(), std::nullopt);
   std::optional<Continuation> copy;
   if (is_copy_worthwhile(run_)) copy.emplace(run_);
@@ -142,8 +143,15 @@ RunMetrics Measurement::run_metrics(MetricValues values) const {
 
 std::vector<MetricValue> Measurement::values_of_bounds(const RunMetrics& metrics) const {
   std::vector<MetricValue> values;
-  for (std::size_t i = 0; i < bounds().size(); ++i)
-    values.push_back(followed_[i] ? *followed_[i] : metrics.value(bounds()[i].metric));
+  for (std::size_t i = 0; i < bounds().size(); ++i) {
+    MetricValue value = followed_[i] ? *followed_[i] : metrics.value(bounds()[i].metric);
+    const bool only_grows = std::ranges::any_of(metrics_, [&](const Active& each) {
+      return each.metric.name == bounds()[i].metric.name && each.instance->only_grows();
+    });
+    if (is_cut_short_ && only_grows && value.is_exact())
+      value = MetricValue::at_least(value.value).because("cut_short", "the run was cut short");
+    values.push_back(std::move(value));
+  }
   return values;
 }
 

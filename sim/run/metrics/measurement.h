@@ -54,6 +54,7 @@ class Measurement {
   ServiceReport service_report_;
   std::uint32_t spared_leader_group_size_ = 0;
   Throughput throughput_;
+  bool is_cut_short_ = false;  // The duration has not come to its end.
   MetricValues values_;
   // Has an element for each bound, which is set if the metric has followed a copy of the run.
   std::vector<std::optional<MetricValue>> followed_;

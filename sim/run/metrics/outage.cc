@@ -1,26 +1,26 @@
 // The metrics longest_outage and write_outage; see sim/measure/outages.h for what an outage is.
+#include "sim/run/metrics/outage.h"
+
 #include <algorithm>
 
 #include "sim/base/text.h"
-#include "sim/run/metrics/run_metric.h"
 
 namespace ballast {
 namespace {
 
-// Whether the run meets the limit if its workload never stops. Both runs are the same up to
-// workload.stop, so this tells a last request that was lost by chance from a service that is down.
-// A script or a recording cannot go on, and so gives false.
-bool is_met_under_endless_load(const RunView& original, const Requirement& limit) {
-  Scenario endless = original.scenario;
-  endless.workload->stop.reset();
-  if (endless.workload->is_finite()) return false;
-  endless.expect->bounds = {limit};
-  RunDemands demands = original.demands;
-  demands.checks = false;
-  const RunOutcome outcome = run(endless, demands, {.reseed = original.options.reseed});
-  return outcome.service.measured_until >= original.world.now() &&
-         !outcome.service.open_requests.are_estimated &&
-         limit.status_for(outcome.expectation.values.front()) == BoundStatus::met;
+Duration downtime_since(Time since, const Outage& outage) {
+  return std::max(outage.downtime() - std::max(since - outage.from, Duration{}), Duration{});
+}
+
+// `since` shortens only the outage before the first success.
+std::optional<Duration> longest_downtime(const MeasuredRun& run, OutageOf which, Time since) {
+  const OutageTracker& outages = run.observer.metrics().outages(which);
+  const std::optional<Outage> longest = outages.longest(run.world.now());
+  if (!longest) return std::nullopt;
+  if (!longest->is_first) return longest->downtime();
+  return std::max(
+      downtime_since(since, *longest),
+      outages.longest_after_first_success(run.world.now()).value_or(Outage{}).downtime());
 }
 
 MetricValue outlasting_workload(const Scenario& scenario, Duration length) {
@@ -43,39 +43,21 @@ template <OutageOf Which>
 class LongestOutage final : public RunMetric {
  public:
   MetricValue value(const MeasuredRun& run) const override {
-    const std::optional<Outage> outage = longest(run);
-    if (!outage && Which == OutageOf::all_requests) return no_requests();
-    if (!outage)
-      return MetricValue{}.because("no_writes", "no operation changed data",
-                                   "add writes to workload.operations");
-    return run.aftermath.of(Which).is_down ? unfinished_outage(outage->downtime())
-                                           : finished(*outage, outage->downtime());
+    return with_remark(longest_outage(run, Which), run);
   }
 
   MetricValue follow(const MeasuredRun& run, Continuation& copy,
                      const Requirement& bound) const override {
-    const std::optional<Outage> outage = longest(run);
-    if (!outage) return value(run);
-    const auto last = [&] { return copy.final_outage(Which); };
-    while (!last().has_ended && last().outage.downtime() <= bound.as_duration() &&
-           copy.step_towards(bound.as_duration()))
-      continue;
-    const Duration length = std::max(outage->downtime(), last().outage.downtime());
-    if (!last().has_ended) return unfinished_outage(length);
-    const bool may_decide = length <= bound.as_duration() && bound.is_limit();
-    if (last().outlasts_workload && may_decide && !is_met_under_endless_load(run, bound))
-      return outlasting_workload(run.scenario, length);
-    return finished(*outage, length);
+    return with_remark(longest_outage(run, Which, copy, bound.as_duration()), run);
   }
+
+  bool only_grows() const override { return true; }
 
  private:
-  static std::optional<Outage> longest(const MeasuredRun& run) {
-    return run.observer.metrics().outages(Which).longest(run.world.now());
-  }
-
-  static MetricValue finished(const Outage& longest, Duration length) {
-    MetricValue value = MetricValue::exact(length);
-    if (Which == OutageOf::all_requests && longest.is_first && longest.downtime() == length)
+  static MetricValue with_remark(MetricValue value, const MeasuredRun& run) {
+    if (Which != OutageOf::all_requests || !value.is_exact()) return value;
+    const Outage longest = *run.observer.metrics().outages().longest(run.world.now());
+    if (longest.is_first && MetricValue::exact(longest.downtime()).value == value.value)
       value.why = "before the first answer (see workload.start)";
     return value;
   }
@@ -99,4 +81,29 @@ const RegisterMetric<LongestOutage<OutageOf::writes>> write_outage_metric(
      .rank = 20});
 
 }  // namespace
+
+MetricValue longest_outage(const MeasuredRun& run, OutageOf which, Time since) {
+  const std::optional<Duration> length = longest_downtime(run, which, since);
+  if (!length && which == OutageOf::all_requests) return no_requests();
+  if (!length)
+    return MetricValue{}.because("no_writes", "no operation changed data",
+                                 "add writes to workload.operations");
+  return run.aftermath.of(which).is_down ? unfinished_outage(*length) : MetricValue::exact(*length);
+}
+
+MetricValue longest_outage(const MeasuredRun& run, OutageOf which, Continuation& copy,
+                           Duration bound, Time since) {
+  const std::optional<Duration> within_run = longest_downtime(run, which, since);
+  if (!within_run) return longest_outage(run, which, since);
+  const auto last = [&] { return copy.final_outage(which); };
+  const auto last_length = [&] {
+    return downtime_since(last().outage.is_first ? since : Time{}, last().outage);
+  };
+  while (!last().has_ended && last_length() <= bound && copy.step_towards(bound)) continue;
+  const Duration length = std::max(*within_run, last_length());
+  if (!last().has_ended) return unfinished_outage(length);
+  return last().outlasts_workload ? outlasting_workload(run.scenario, length)
+                                  : MetricValue::exact(length);
+}
+
 }  // namespace ballast

@@ -45,6 +45,8 @@ class RunMetric {
                              const Requirement& /*bound*/) const {
     return value(run);
   }
+  // Whether the rest of a run that was cut short could only have raised the value.
+  virtual bool only_grows() const { return false; }
   // Returns the notes and findings that go with the value.
   virtual Report report(const MeasuredRun& /*run*/) const { return {}; }
 };

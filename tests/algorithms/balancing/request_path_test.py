@@ -44,6 +44,7 @@ class AnyGroup(Case):
             scenario = shipped(name)
             target = scenario["workload"].get("target", next(iter(scenario["nodes"])))
             scenario["faults"] = []
+            scenario.pop("check", None)  # A named check may need the faults.
             for tier, mode in (("inner", "proxy"), ("edge", "proxy"), ("router", "direct")):
                 scenario["nodes"][tier] = balancer([target], mode=mode)
                 target = scenario["workload"]["target"] = tier

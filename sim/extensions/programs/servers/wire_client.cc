@@ -14,6 +14,17 @@
 namespace ballast::external {
 namespace {
 
+// The Client blames the server that it has chosen, but a diverted request may go elsewhere. So
+// this calls `correct` for each request that has failed in the step.
+void correct_failures(StepContext& context, const auto& correct) {
+  for (Fact& fact : context.effects->facts) {
+    if (!fact.is<Returned>() || !fact.get<Returned>().failure) continue;
+    Returned returned = fact.get<Returned>();
+    correct(returned.request, returned.failure);
+    fact.assign(returned);
+  }
+}
+
 // Runs a Client without connections of its own, and looks at the requests after each of its steps.
 class DivertedClient : public ProcessWrapper {
  public:
@@ -35,24 +46,12 @@ class DivertedClient : public ProcessWrapper {
   }
 
  protected:
-  // By default, the requests go to a program on the same node. It chooses its own servers, so
-  // nobody else knows which of them has failed a request.
+  // By default, the requests go to a program on the same node. See ClientOfProgram.
   virtual void divert(StepContext& context) {
     for (Outgoing& each : context.effects->sends) each.to = context.self;
     correct_failures(context, [&](const RequestId&, RequestFailure& failure) {
       failure = {failure.cause, context.self};
     });
-  }
-
-  // The Client blames the server that it has chosen, but a diverted request may go elsewhere. So
-  // this calls `correct` for each request that has failed in the step.
-  static void correct_failures(StepContext& context, const auto& correct) {
-    for (Fact& fact : context.effects->facts) {
-      if (!fact.is<Returned>() || !fact.get<Returned>().failure) continue;
-      Returned returned = fact.get<Returned>();
-      correct(returned.request, returned.failure);
-      fact.assign(returned);
-    }
   }
 
  private:
@@ -64,6 +63,25 @@ class DivertedClient : public ProcessWrapper {
   } catch (const WrongSetting&) {
     context.record_exception({});
   }
+};
+
+// A client's program chooses its own servers. A failure names the one from which it has last heard.
+class ClientOfProgram final : public ProcessWrapper {
+ public:
+  using ProcessWrapper::ProcessWrapper;
+  std::unique_ptr<Process> clone() const override {
+    return std::make_unique<ClientOfProgram>(*this);
+  }
+
+  void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
+    if (from && from != context.self) last_server_ = from;
+    inner_->deliver(from, payload, context);
+    correct_failures(
+        context, [&](const RequestId&, RequestFailure& failure) { failure.peer = last_server_; });
+  }
+
+ private:
+  NodeId last_server_;
 };
 
 // Keeps a pool of connections, each with at most one open request.
@@ -443,8 +461,9 @@ std::unique_ptr<Process> make_wire_client(const Settings& servers, ClientSetting
   if (spec.program.empty()) return std::make_unique<WireClient>(servers, settings);
   Settings own = servers;
   own.program = &Program::of(client_launch(servers.program->launch(), spec));
-  return with_sidecar(std::make_unique<DivertedClient>(settings), make_node(own),
-                      std::make_shared<std::vector<NodeId>>(settings.targets));
+  return std::make_unique<ClientOfProgram>(
+      with_sidecar(std::make_unique<DivertedClient>(settings), make_node(own),
+                   std::make_shared<std::vector<NodeId>>(settings.targets)));
 }
 
 }  // namespace ballast::external

@@ -125,7 +125,8 @@ class Operations(ApplicationCase):
         for before, code in (("", 0), (hangs, 1)):
             self.play(store(before=before, client={"operations": TRANSFER}), code,
                       faults=[{"at": "1s", "crash": 1, "for": "1s"}], check=["liveness"],
-                      workload={"arrivals": {"periodic": "10/s"}, "timeout": "100ms"})
+                      workload={"arrivals": {"periodic": "10/s"}, "timeout": "100ms",
+                                "latency_limit": "100ms"})
             self.assertLess(self.summary()["metrics"]["availability"], 0.75)
         self.require_violation("liveness")
 

@@ -1,0 +1,14 @@
+// The lengths of outages, for the metrics that are made of them.
+#pragma once
+
+#include "sim/run/metrics/run_metric.h"
+
+namespace ballast {
+
+// Both return the longest downtime of these requests from `since` on, and nothing if there were no
+// requests. The second follows an outage that is under way, until it ends or exceeds the bound.
+MetricValue longest_outage(const MeasuredRun& run, OutageOf which, Time since = {});
+MetricValue longest_outage(const MeasuredRun& run, OutageOf which, Continuation& copy,
+                           Duration bound, Time since = {});
+
+}  // namespace ballast
