@@ -39,7 +39,6 @@ class LatestRequest {
   }
   // Of requests that began at the same instant, one failure is enough.
   bool has_failed() const { return has_failed_; }
-  Time began() const { return began_; }
 
  private:
   Time began_;

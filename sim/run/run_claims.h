@@ -7,6 +7,9 @@
 
 namespace ballast {
 
+// A run of a template meets this claim if an assertion has passed since its drivers began.
+inline constexpr const char* drivers_assert_claim = "drivers pass assertions";
+
 // The outcome needs its counts, violations and checks. A claim of the scenario that nobody has
 // settled stays open.
 std::vector<Claim> claims_of(const RunView& run, const RunOutcome& outcome,

@@ -100,7 +100,7 @@ std::vector<Metric> nameable_metrics(const Scenario& scenario) {
   std::vector<Metric> all = metrics_for(scenario);
   for (const ServiceMetric& each : service_metrics())
     add_metrics(all, instances_of(each, scenario));
-  if (scenario.workload && !scenario.workload->latency_limit)
+  if (scenario.workload && !scenario.workload->latency_limit && !scenario.has_template())
     std::erase_if(all, [](const Metric& each) { return !key_needed_by(each.name).empty(); });
   return all;
 }

@@ -219,17 +219,22 @@ bool is_older_trace(const std::string& file) {
   return !steps_after(&StoredFormats::trace, json(header), "").empty();
 }
 
-// Up to version 0.3.0, a request that had failed gave no reason, and no history was cut short.
+std::string without_reason(std::string_view line) {
+  const std::size_t reason = line.rfind(R"(,"error":{"reason":)");
+  return reason == std::string_view::npos ? std::string(line)
+                                          : std::string(line.substr(0, reason)) + "}";
+}
+
+// Older versions gave a failed request another reason, or none. Up to 0.3.0, no history was cut
+// short.
 std::string completed_history(std::string_view older, std::string_view present) {
   std::string completed;
   while (!older.empty()) {
     const std::string_view line = take_line(older);
     const std::string_view now = take_line(present);
-    const std::size_t reason = now.rfind(R"(,"error":{"reason":)");
-    const bool lacks_only_reason =
-        reason != std::string_view::npos && line == std::string(now.substr(0, reason)) + "}";
+    const bool differs_only_in_reason = without_reason(line) == without_reason(now);
     const bool is_cut = now == cut_history_line;
-    completed += is_cut || lacks_only_reason ? now : line;
+    completed += is_cut || differs_only_in_reason ? now : line;
     completed += '\n';
     if (is_cut) break;
   }

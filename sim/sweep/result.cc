@@ -6,6 +6,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
+#include "sim/run/run_claims.h"
 
 namespace ballast {
 namespace {
@@ -168,9 +169,8 @@ void SweepResult::add_demands_on_sweep() {
 std::string SweepResult::why_template_is_untested() const {
   if (sum_.violated > 0) return {};  // A violation ends the commands of its run.
   if (plan().has_random_faults() && sum_.fired_fault_count == 0) return "no fault fired";
-  const bool has_passed_assertion = std::ranges::any_of(
-      sum_.tallies.assertions,
-      [](const auto& each) { return each.passes > 0 && each.kind != AssertionKind::never_logs; });
+  const bool has_passed_assertion =
+      std::ranges::count(sum_.claims, drivers_assert_claim, &ClaimTotal::name) > 0;
   std::vector<std::string> names;
   for (const CommandTally& each : sum_.tallies.commands) {
     const bool is_endless_driver = has_passed_assertion && each.skipped == 0 &&

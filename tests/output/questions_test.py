@@ -293,8 +293,8 @@ class Outages(Case):
         scenario["workload"] = STORE["workload"] | {"operations": {"read": 40, "write": 1}}
         # Writes go on only in the runs in which both stalls hit the same disk.
         stalls = [{"at": "500ms", "disk_stall": victim} for victim in (1, "random")]
-        self.ask(scenario, "--seeds 1..30 --profile none --until 5s", "sweep", 2, faults=stalls)
-        self.assertEqual(self.summary()["starved"], 0)
+        self.ask(scenario, "--seeds 1..30 --profile none --until 7s", "sweep", 3, faults=stalls)
+        self.assertEqual(self.summary()["held"], 0)
 
     def test_an_outage_that_outlasts_the_workload_leaves_its_limit_undecided(self):
         scenario = pool({"app": (1, "1ms")}, 100) | {"expect": {"longest_outage": "<4s"}}

@@ -157,6 +157,24 @@ class Servers(simulator.Case):
             self.play(template({"serial_driver_a": [f"echo '{words}'", "exit 1"]}), 1)
             self.assertFalse(self.require_violation("assertion").get("known_as"))
 
+    def test_ordinary_output_beside_a_known_test_is_no_further_failure(self):
+        for test, lines in (("FAILED t.py::a", ["Aborted order 7", "3 failed, 97 done", "{}"]),
+                            ("--- FAIL: TestA", ["{}", "FAIL", "coverage: 50.0% of statements"]),
+                            ("not ok 1 - a", ["1..1", "{}", "Failed 1/1", "Result: FAIL"])):
+            driver = ["mkdir first && exit 0", *(f"echo '{each.format(test)}'" for each in lines)]
+            self.play(template({"serial_driver_a": [*driver, "exit 1"]}), 0,
+                      known_failures=[f"exit of serial_driver_a: {test}"])
+
+    def test_the_death_of_a_child_counts_despite_any_entry(self):
+        self.play(template({"serial_driver_a": ["sh -c 'kill -SEGV $$'", "exit 1"]}), 1,
+                  known_failures=["exit of *"])
+
+    def test_an_assertion_at_boot_excuses_no_driver_that_hangs(self):
+        scenario = template({"parallel_driver_a": ["sleep 9999"], "parallel_driver_b": [],
+                             "eventually_c": []})
+        scenario["nodes"]["app"] = shell(asserts("booted", True))
+        self.sweep(scenario, 3, 2, options="--profile none")
+
     def test_the_threads_of_a_server_are_not_summed(self):
         # hashlib computes without a system call, and the threads take turns only between them.
         code = ["import hashlib, threading, time", "time.sleep(0.1)",

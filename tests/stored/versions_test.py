@@ -197,3 +197,41 @@ def test_a_scenario_that_a_user_has_written_gets_no_upgrade(folder):
     shutil.copy(copy / "scenario.resolved.json", copy / "mine.json")
     ballast("validate", copy / "scenario.resolved.json")
     ballast("validate", copy / "mine.json", code=65)
+
+
+def resolved_with(changes, run, folder):
+    """Returns the file of a scenario that 0.4.0 might have stored."""
+    copy = shutil.copytree(VERSIONS / "0.4.0" / run, folder / "old")
+    file = copy / "scenario.resolved.json"
+    file.write_text(json.dumps(json.loads(file.read_text()) | changes))
+    return file
+
+
+def test_a_stored_bound_on_availability_gets_a_latency_limit(folder):
+    file = resolved_with({"expect": {"availability": ">=1%"}}, "models/run_raft", folder)
+    assert data("run", file, "--out", "out")["metrics"]["availability"] > 0.01
+
+
+@pytest.mark.needs("host")
+def test_a_stored_entry_for_a_whole_command_still_covers_its_errors(folder, allow_programs):
+    files = {"t/serial_driver_a": ["#!/bin/sh", "mkdir once || exit 0", "echo oops", "exit 1"]}
+    file = resolved_with({
+        "nodes": {"tester": {"server": "sleep 999", "ready": True, "files": files}},
+        "workload": {"template": "t", "arrivals": {"periodic": "2/s"}}, "faults": [], "check": [],
+        "expect": None, "known_failures": ["exit of serial_driver_a"]}, "models/run_raft", folder)
+    assert sum(each["count"] for each in data("run", file, "--out", "out")["known_failures"]) == 1
+
+
+@pytest.mark.needs("host")
+def test_a_stored_end_of_a_server_is_still_expected(folder, allow_programs):
+    scenario = {"duration": "1s", "expect": {"verdict": "violated", "property": "server_ended"},
+                "nodes": {"app": {"server": "sh -c 'sleep 0.1; exit 1'", "ready": True}}}
+    (folder / "s.json").write_text(json.dumps(scenario))
+    ballast("run", "s.json", "--out", "found")
+    repro = json.loads((folder / "found/repro.json").read_text()) | {"format": 1}
+    repro["property"] = repro["scenario"]["expect"]["property"] = "assertion"
+    (folder / "corpus").mkdir()
+    (folder / "corpus/old.repro.json").write_text(json.dumps(repro))
+    entry, = data("sweep", "s.json", "--seeds", "1", "--profile", "none", "--shrink", "0s",
+                  "--corpus", "corpus", "--out", "out")["corpus"]
+    assert entry["property"] == "server_ended"

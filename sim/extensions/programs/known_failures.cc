@@ -16,7 +16,8 @@ constexpr std::string_view server_end_kind = "last words: ";
 // Times, ids and addresses become *. The line in "node.py:12" stays, because it may be all
 // that tells two errors of a file apart.
 std::string with_wildcards_for_numbers(std::string_view words) {
-  static const Regex number(R"(([\w/-]+\.[A-Za-z]{1,4}:\d+)|\w*\d\w*(?:[-:./ ]\w*\d\w*)*)");
+  static const Regex number(
+      R"((\w+\.(?:py|go|rs|c|cc|cpp|h|js|ts|java|rb|sh|pl):\d+)|\w*\d\w*(?:[-:./ ]\w*\d\w*)*)");
   std::string out;
   while (const auto found = number.search(words)) {
     out.append(words.begin(), (*found)[0].begin()).append((*found)[1].empty() ? "*" : (*found)[1]);
@@ -46,7 +47,8 @@ FailureName FailureName::of_exit(std::string_view command, std::string_view last
   // A command ends with these words whatever has failed: a bare exception, make's error, or a
   // count.
   static const Regex names_no_error(
-      R"(^[\w.]*(?:Error|Exception)$|^g?make\S*: \*\*\*|\b\d+ (?:\w+ )?(?:fail|error|pass))");
+      R"(^[\w.]*(?:Error|Exception)$|^g?make\S*: \*\*\*)"
+      R"(|\b\d+ (?:tests? )?(?:failed|failing|failures?|errors?|passed)(?:$|[,.;)]| in ))");
   FailureName failure = with_last_words(name + ": ", last_words);
   if (names_no_error.search(last_words)) failure.suggested_entry.clear();
   return failure;

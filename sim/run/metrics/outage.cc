@@ -32,7 +32,7 @@ MetricValue outlasting_workload(const Scenario& scenario, Duration length) {
   return MetricValue::at_least(length).because(
       "outage_outlasts_workload",
       "the last requests failed, and no later one shows whether the service came back",
-      "let the workload go on for longer");
+      "let the workload go on to the end of the run");
 }
 
 MetricValue unfinished_outage(Duration length) {

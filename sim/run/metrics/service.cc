@@ -19,7 +19,6 @@ Service::Service(const RunView& run)
     for (const NodeGroup* group : tiers_from(scenario, target))
       is_in_service_[static_cast<std::size_t>(group - scenario.groups.data())] = true;
   }
-  gets_requests_ = is_in_service_;
   if (std::count(is_in_service_.begin(), is_in_service_.end(), false) > 0)
     add_communicating_groups(run.world);
   std::erase_if(failovers_, [&](const Failover& each) { return !has_node(each.old_leader); });

@@ -15,7 +15,6 @@ class Service {
 
   bool has_group(std::size_t group) const { return is_in_service_[group]; }
   bool has_node(NodeId node) const { return is_in_service_[observer_.group_of(node)]; }
-  bool gets_requests(NodeId node) const { return gets_requests_[observer_.group_of(node)]; }
   // Whether a node of the service has been seen to lead.
   bool has_had_leader() const;
   // Returns the failovers that the service's groups have had so far.
@@ -27,7 +26,6 @@ class Service {
   const RunObserver& observer_;
   // Whether each group is part of the service. A last entry, always true, stands for the clients.
   std::vector<bool> is_in_service_;
-  std::vector<bool> gets_requests_;
   std::vector<Failover> failovers_;
 };
 

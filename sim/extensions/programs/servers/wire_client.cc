@@ -65,7 +65,8 @@ class DivertedClient : public ProcessWrapper {
   }
 };
 
-// A client's program chooses its own servers. A failure names the one from which it has last heard.
+// A client's program chooses its own servers. A failure names the one that has last sent data or a
+// reset, unless another request has ended since. So it names no server if that has stayed silent.
 class ClientOfProgram final : public ProcessWrapper {
  public:
   using ProcessWrapper::ProcessWrapper;
@@ -74,10 +75,14 @@ class ClientOfProgram final : public ProcessWrapper {
   }
 
   void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
-    if (from && from != context.self) last_server_ = from;
+    const auto* segment = payload_as<StreamSegment>(*context.pools, payload);
+    if (segment != nullptr &&
+        (segment->kind == SegmentKind::Data || segment->kind == SegmentKind::Reset))
+      last_server_ = from;
     inner_->deliver(from, payload, context);
     correct_failures(
         context, [&](const RequestId&, RequestFailure& failure) { failure.peer = last_server_; });
+    if (std::ranges::any_of(context.effects->facts, &Fact::is<Returned>)) last_server_ = {};
   }
 
  private:

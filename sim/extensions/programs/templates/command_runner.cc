@@ -27,7 +27,7 @@ std::int64_t number_of(const StartCommand& start) {
 std::vector<FailureName> failures_of(const CommandEnd& end) {
   const int code = end.exit_code();
   const std::string& command = end.start.command;
-  if (is_exit_code_of_signal(code)) return {};
+  if (is_exit_code_of_signal(code) || tells_of_signal(end.words_after_tests)) return {};
   if (end.failed_tests.empty()) return {FailureName::of_exit(command, end.last_words)};
   std::vector<FailureName> names;
   for (const std::string& test : end.failed_tests) {

@@ -9,6 +9,7 @@
 #include "sim/output/tallies.h"
 #include "sim/run/findings/program_notes.h"
 #include "sim/run/run_check.h"
+#include "sim/run/run_claims.h"
 
 namespace ballast::external {
 namespace {
@@ -34,6 +35,8 @@ class FinalCheck final : public RunCheck {
     extension_ = &extension;
     // Some drivers run until they are killed, and show their work only in assertions.
     have_drivers_asserted_ = passed_assertions() > passes_before_drivers_.value_or(0);
+    if (have_drivers_asserted_)
+      report_.claims.push_back({ClaimKind::work, drivers_assert_claim, ClaimState::met});
     faults_over_at_ = heal_everything(extension);
     const Composer::Candidate* last =
         composer_.choose({CommandKind::eventually, CommandKind::finally});

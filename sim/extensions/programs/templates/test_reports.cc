@@ -26,12 +26,13 @@ const std::array<Framework, 5>& frameworks() {
         Regex(R"(^(?:FAILED \(\w+=\d+|Ran \d+ tests? in))")},
        // go test; subtests are indented
        {Regex(R"(^\s*(--- FAIL: \S+|FAIL\s+\S+ \[\w+ failed\]|(?:panic|fatal error): .*))"),
-        Regex(R"(^(?:FAIL$|FAIL\t|ok  \t|\?   \t|exit status \d+$))")},
+        Regex(R"(^(?:FAIL$|FAIL\t|ok  \t|\?   \t|coverage: |exit status \d+$))")},
        // cargo test
        {Regex(R"(^(test .+ \.\.\. FAILED))"),
         Regex(R"(^(?:test result: |error: test failed|error: \d+ targets? failed|    `?-))")},
        // TAP
-       {Regex(R"(^\s*(not ok \d+.*|Bail out!.*))"), Regex(R"(^(?:(?:not )?ok \d+|1\.\.\d+|#))")}}};
+       {Regex(R"(^\s*(not ok \d+.*|Bail out!.*))"),
+        Regex(R"(^(?:(?:not )?ok \d+|1\.\.\d+|#|Result: FAIL$))")}}};
   return all;
 }
 
@@ -44,12 +45,17 @@ std::size_t number_in(std::string_view digits) { return std::stoull(std::string(
 
 }  // namespace
 
+// These are the words of sh, bash, go test and cargo.
+bool tells_of_signal(std::string_view line) {
+  static const Regex death(
+      R"((?:^|: line \d+: +\d+ )(?:Segmentation fault|Bus error|Illegal instruction|Aborted))"
+      R"((?:$|  | \(core dumped\))|^signal: \w|\(signal: \d+)");
+  return death.search(line).has_value();
+}
+
 void TestReport::read(std::string_view line) {
-  // A shell, go test and cargo tell in these words that a signal has killed a child.
-  static const Regex death(R"(^(Segmentation fault|Bus error|Illegal instruction|Aborted)\b)"
-                           R"(|\(core dumped\)$|^signal: \w|\(signal: \d+)");
   static const Regex expected_in_tap(R"((?i)^\s*not ok .*# *(?:todo|skip))");
-  if (death.search(line)) failures_.insert(excerpt(line));
+  if (tells_of_signal(line)) death_ = excerpt(line);
   count(line);
   for (std::size_t i = 0; i < frameworks().size(); ++i) {
     const auto found = frameworks()[i].failure.search(line);
@@ -71,7 +77,7 @@ void TestReport::read(std::string_view line) {
 void TestReport::count(std::string_view line) {
   static const Regex failures(R"(\b(\d{1,9}) (?:failed|errors?)\b)");
   static const Regex tap(R"(^(?:1\.\.(\d{1,9})\b|(?:not )?ok \d+))");
-  if (is_summary(line)) {
+  if (is_summary(line) && line.find(" in ") != std::string_view::npos) {
     for (const auto& found : failures.search_all(line)) counted_failures_ += number_in(found[1]);
   } else if (const auto test = tap.search(line)) {
     (*test)[1].empty() ? ++tap_tests_ : planned_tap_tests_ += number_in((*test)[1]);
@@ -79,6 +85,7 @@ void TestReport::count(std::string_view line) {
 }
 
 std::string TestReport::further_failure() const {
+  if (!death_.empty()) return death_;
   if (std::string words = last_words(rest_); !words.empty()) return words;
   if (counted_failures_ > named_failures_)
     return formatted("({} failures are counted, and {} named)", counted_failures_, named_failures_);

@@ -18,8 +18,8 @@ class TestReport {
 
   // Returns the words with which lines have named a failed test, or another failure.
   std::vector<std::string> failures() const { return {failures_.begin(), failures_.end()}; }
-  // Returns what shows that those are not all: the last words after the framework's report, or a
-  // count that does not fit. Otherwise the text is empty.
+  // Returns what shows that those are not all: a death, the last words after the framework's
+  // report, or a count that does not fit. Otherwise the text is empty.
   std::string further_failure() const;
 
  private:
@@ -28,10 +28,14 @@ class TestReport {
   std::set<std::string> failures_;
   std::optional<std::size_t> framework_;  // This one has named the last failed test.
   bool follows_failure_ = false;          // The details of a failure are indented.
+  std::string death_;                     // This line tells that a signal has killed a child.
   std::string rest_;                      // The end of the text after the report.
   std::size_t named_failures_ = 0, counted_failures_ = 0;
   std::size_t tap_tests_ = 0, planned_tap_tests_ = 0;
 };
+
+// Whether the line says that a signal has killed a child of the command.
+bool tells_of_signal(std::string_view line);
 
 // Whether a framework ends with this code after so many failed tests.
 bool is_exit_code_of_tests(int code, std::size_t failed_tests);
