@@ -37,6 +37,7 @@ ALLOWED = {
     ("dependencies", "sim/kernel/handler_watch.cc"): "the CPU clock of a thread, as above",
     ("mutable static", "sim/kernel/handler_watch.cc"): "the list of worlds to watch, as above",
     ("mutable static", "sim/protocol/area.cc"): "a register that is filled before main()",
+    ("mutable static", "sim/run/explainer.cc"): "a register that is filled before main()",
     ("dependencies", "sim/base/assert.cc"): "<cxxabi.h>, for readable names of exceptions",
     ("environment", "sim/extensions/programs/child.cc"): "the variables that a program gets",
     ("global", "sim/extensions/programs/consent.cc"): "who allows programs, which no run reads",
@@ -69,7 +70,7 @@ ALLOWED = {
     ("closure", "sim/replay/stop.h"): "what the command does at the stop; no event holds it",
     ("thread", "sim/check/remembered_searches.cc"): "the results of searches, which all runs share",
     ("mutable static", "sim/check/remembered_searches.cc"): "the results of searches, as above",
-    ("global", "sim/run/watchdog.cc"): "holds the watchdog back while a debugger runs",
+    ("global", "sim/command/watchdog.cc"): "holds the watchdog back while a debugger runs",
     ("file", "sim/extensions/programs/host/real_files.cc"): "decides which files a server sees",
     ("file", "sim/extensions/programs/host/software.cc"): "tells programs from data",
     ("thread", "sim/extensions/programs/host/software.cc"): "its answers, which all runs share",
@@ -93,8 +94,8 @@ ALLOWED = {
     ("mutable static", "sim/extensions/programs/program.cc"): "the idle processes, as above",
     ("file", "sim/extensions/programs/program.cc"): "hashes the files of a program",
     ("environment", "sim/extensions/programs/program.cc"): "PATH, to find those files",
-    ("thread", "sim/run/watchdog.cc"): "finds the handlers that do not return",
-    ("clock", "sim/run/watchdog.cc"): "how long a handler may take",
+    ("thread", "sim/command/watchdog.cc"): "finds the handlers that do not return",
+    ("clock", "sim/command/watchdog.cc"): "how long a handler may take",
     ("thread", "sim/extensions/histories/workers.cc"):
         "hands out the objects of a history to the workers",
     ("clock", "sim/extensions/histories/commands/check.cc"):

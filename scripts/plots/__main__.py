@@ -3,6 +3,7 @@ import argparse
 import json
 import os
 import re
+import re
 import sys
 
 import curve
@@ -51,7 +52,7 @@ def arguments():
     parser.add_argument("--size")
     parser.add_argument("--style")
     parser.add_argument("--cells", action="append", default=[])
-    parser.add_argument("--metrics", type=lambda text: text.split(","))
+    parser.add_argument("--metrics", type=lambda text: re.split(r",(?![^{]*})", text))
     parser.add_argument("--kind", action="append", default=[])
     parser.add_argument("--json", action="store_true")
     parser.add_argument("--directory", default=".")

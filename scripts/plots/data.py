@@ -9,6 +9,7 @@ import pathlib
 import re
 from dataclasses import dataclass, field, replace
 
+NO_NUMBER = (None, "", "failed")
 FEW_OPEN = 0.01  # every run ends with some open requests; a larger share may be a backlog
 
 UNITS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0, "d": 86400.0}
@@ -71,9 +72,12 @@ def rows_of(path):
 
 
 def histogram(rows):
-    """[(seconds, count), ...] of rows with up_to_ns and count. In latency.csv requests that failed
-    are counted too, as at least their timeout."""
-    return [(int(row["up_to_ns"]) / 1e9, int(row["count"])) for row in rows]
+    """[(seconds, count), ...] of rows with up_to_ns and count. The failed requests of latency.csv
+    come last, with an infinite latency."""
+    counts = [(row["up_to_ns"], int(row["count"]) - int(row.get("failed", 0))) for row in rows]
+    failed = sum(int(row.get("failed", 0)) for row in rows)
+    return ([(int(up_to) / 1e9, count) for up_to, count in counts if count]
+            + [(math.inf, failed)] * bool(failed))
 
 
 @dataclass
@@ -92,6 +96,12 @@ class Metric:
     def reach(self, top):
         """The distances to both ends, for an error bar. One without an upper end goes to `top`."""
         return self.value - self.low, (top if self.high == math.inf else self.high) - self.value
+
+
+def failed_latencies_of(row: dict[str, object]) -> dict[str, float | None]:
+    """Maps each latency that lands on a failed request to that of the successes, in seconds."""
+    return {as_label(key.removesuffix("_ns")): each["of_successes"] and each["of_successes"] / 1e9
+            for key, each in row.items() if isinstance(each, dict) and each.get("failed") is True}
 
 
 def metrics_of(row):
@@ -129,12 +139,14 @@ class Series:
     folder: str = ""                               # of a run
     unfinished: float = 0                          # share of requests that were open at the end
     metrics: dict = field(default_factory=dict)   # Metric by name
+    failed_latencies: dict = field(default_factory=dict)  # See failed_latencies_of().
     meets_bounds: bool = False                     # False also if there are no bounds
     is_chosen: bool = False
 
     def add_metrics(self, row):
         """Takes the metrics of a row of summary.json, and the share of open requests."""
         self.metrics = metrics_of(row)
+        self.failed_latencies = failed_latencies_of(row)
         if "failed" in self.metrics:
             self.metrics["open"] = Metric.exact(self.unfinished, "share")
 
@@ -148,17 +160,20 @@ class Series:
         for up_to, count in self.latency:
             left -= count
             if left <= 0:
-                self.metrics[name] = Metric.exact(up_to, "duration")
+                if up_to == math.inf:
+                    self.failed_latencies.setdefault(name, None)
+                else:
+                    self.metrics[name] = Metric.exact(up_to, "duration")
                 return
 
     def column(self, name):
-        """A column of grid.csv such as p99_ns, or NaN."""
+        """A column of grid.csv such as p99_ns. It is NaN if it is empty or has failed."""
         row = self.cell or self.runs[0]
-        return float(row[name]) if row.get(name) else float("nan")
+        return float(row[name]) if row.get(name) not in NO_NUMBER else float("nan")
 
     def of_runs(self, name):
         """A column of runs.csv, for the runs that have a value."""
-        return [int(row[name]) for row in self.runs if row[name]]
+        return [int(row[name]) for row in self.runs if row[name] not in NO_NUMBER]
 
     def backlog(self):
         """Whether many requests were open at the end."""
@@ -248,7 +263,9 @@ def read_run(path):
         failed=summary["operations"]["failed_share"], folder=path,
         unfinished=summary["operations"]["open"] / max(1, summary["operations"]["invoked"]))
     series.add_metrics({
-        key: {"value": value, "unit": "duration" if key.endswith("_ns") else
+        key: {"value": value, "failed": value is None,
+              "of_successes": summary["metrics"].get(key.removesuffix("_ns") + "{outcome:ok}_ns"),
+              "unit": "duration" if key.endswith("_ns") else
               "share" if key in summary.get("shares", []) else "number"}
         for key, value in summary["metrics"].items()})
     return Results(path, as_label(summary["scenario"]), f"seed {summary['seed']}", [series], [])

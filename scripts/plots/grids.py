@@ -45,8 +45,8 @@ def draw_latency(ax, lines, place):
             y = [s.column(name) / 1e9 for s in line.cells]
             ax.plot(x, y, linestyle=dashes, label=line.label if dashes == "-" else None,
                     **line.look)
-            low = [min(s.of_runs(name)) / 1e9 for s in line.cells]
-            high = [max(s.of_runs(name)) / 1e9 for s in line.cells]
+            low = [min(s.of_runs(name), default=np.nan) / 1e9 for s in line.cells]
+            high = [max(s.of_runs(name), default=np.nan) / 1e9 for s in line.cells]
             if low != high:
                 ax.vlines(x, low, high, color=line.look["color"], linewidth=0.8, alpha=0.6)
     several = any(len(s.runs) > 1 for line in lines for s in line.cells)
@@ -82,7 +82,7 @@ def latency_figure(kind, results, axis, place):
     The cells of a line ascend along the axis, so a curve that folds back shows. A single panel gets
     the failure rates above it, if any request failed.
     """
-    cells = sorted((s for s in results.series if not np.isnan(s.column("p99_ns"))),
+    cells = sorted((s for s in results.series if s.failed is not None),
                    key=lambda s: number(s.values[axis]))
     if not cells:
         raise NoData(f"{kind}: there were no requests")
@@ -182,6 +182,8 @@ def draw_heat(ax, cells, name, ticks, norm):
     for cell in cells:
         y, x = rows.index(cell.values[down]), columns.index(cell.values[across])
         mark_cell(ax, x, y, cell)
+        if name in cell.failed_latencies and table.size <= 120:
+            ax.text(x, y, cell.failures().split(", ")[0], ha="center", va="center", fontsize=7)
         if not (metric := heat_metric(cell, name)):
             continue
         table[y, x] = metric.value

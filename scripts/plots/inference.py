@@ -14,14 +14,13 @@ MAX_RUNS = 3
 
 def first_tokens(ax, requests, workload, end):
     """Draws every request exactly once, whether it was served, failed or still waits."""
-    timeout = seconds(workload["timeout"])
     others = [r for r in requests if not r.failed]
     served = [(r.sent, r.first - r.sent) for r in others if r.first is not None]
     waiting = [(r.sent, end - r.sent) for r in others if r.first is None]
-    failed = [(r.sent, max(timeout, r.last - r.sent)) for r in requests if r.failed]
+    failed = [(r.sent, r.last - r.sent) for r in requests if r.failed]
     for points, label, look in (
             (served, "got a first token", {"marker": ".", "markersize": 1.5}),
-            (failed, "failed: at the timeout", {"marker": "x", "color": style.COLOURS[1]}),
+            (failed, "failed after this time", {"marker": "x", "color": style.COLOURS[1]}),
             (waiting, "waiting: time so far", {"marker": "^", "color": "black", "markersize": 2})):
         if points:
             ax.plot(*zip(*points), linestyle="", label=f"{len(points):,} {label}", rasterized=True,

@@ -6,7 +6,7 @@ import textwrap
 
 import multiples
 import style
-from data import NoData, natural, number, percent, short
+from data import NoData, Series, natural, number, percent, short
 from grids import check_rows, numeric_axes
 
 
@@ -15,7 +15,8 @@ def chosen(results, wanted):
     for name in wanted or []:
         for each in results.series + results.baselines:
             each.add_percentile(name)
-    known = list(dict.fromkeys(name for s in results.series for name in s.metrics))
+    known = list(dict.fromkeys(name for s in results.series
+                               for name in (*s.metrics, *s.failed_latencies)))
     mistakes = [f'no metric "{name}"' + "".join(
         f"; did you mean {close}?" for close in difflib.get_close_matches(name, known, 1))
         for name in wanted or [] if name not in known]
@@ -26,7 +27,8 @@ def chosen(results, wanted):
             "open": any(s.unfinished > style.FEW_OPEN for s in results.series)}
     names = [name for name in lost if lost[name]]
     varied = [name for name in known if name not in (*lost, "p999", "max") and
-              len({s.metrics[name].value for s in results.series if name in s.metrics}) > 1]
+              len({s.metrics[name].value if name in s.metrics else math.inf for s in results.series
+                   if name in s.metrics or name in s.failed_latencies}) > 1]
     names += wanted or [name for name in results.asked if name in known] or varied or known
     if not names:
         raise NoData("nothing was measured: the scenario has neither requests nor meters")
@@ -69,8 +71,8 @@ def scale(axis, values):
 def footnote(fig, results, *more):
     has_bars = any(m.low < m.high for s in results.series for m in s.metrics.values())
     sentences = [f"Bars: {results.confidence} intervals over the seeds."] * has_bars + [*more]
-    if any(s.failed for s in results.series):
-        sentences.append("A failed request counts as at least its timeout in the latency.")
+    if any(s.failed_latencies for s in results.series):
+        sentences.append("A latency that lands on a failed request has no point.")
     unfinished = max(s.unfinished for s in results.series)
     if unfinished:
         sentences.append(f"Up to {percent(unfinished)} of the requests were open at the end.")
@@ -80,6 +82,13 @@ def footnote(fig, results, *more):
         return  # A figure without a title goes into a document, which has its own caption.
     fig.supxlabel(textwrap.fill(" ".join(sentences), int(fig.get_figwidth() * 16)), x=0.01,
                   ha="left", fontsize=8, color="#444444")
+
+
+def why_missing(series: Series, name: str) -> str:
+    if name not in series.failed_latencies:
+        return "-"
+    of_successes = series.failed_latencies[name]
+    return f"failed (ok: {style.amount(of_successes, 'duration')})" if of_successes else "failed"
 
 
 def rows_of_values(results, wanted, what):
@@ -96,7 +105,8 @@ def rows_of_values(results, wanted, what):
         ax.set_title(style.heading(name))
         values = [s.metrics.get(name) for s in series]
         for row, m in enumerate(values):
-            ax.annotate(style.amount(m.value, m.unit) if m else "-", (1.02, row), va="center",
+            ax.annotate(style.amount(m.value, m.unit) if m else why_missing(series[row], name),
+                        (1.02, row), va="center",
                         xycoords=("axes fraction", "data"), fontsize=8)
             if m:
                 untested = results.varied and (row == 0 or name == "open")
@@ -133,7 +143,8 @@ def draw_along(ax, lines, name, axis, everywhere):
             ax.errorbar([number(s.values[axis]) for s in line.cells],
                         [m.value if m else math.nan for m in values], list(zip(*reaches)),
                         label=line.label, capsize=2, elinewidth=0.8, **line.look)
-    scale(ax.yaxis, everywhere)
+    if everywhere:
+        scale(ax.yaxis, everywhere)
     ax.set_ylabel(textwrap.fill(style.heading(name), 22))
 
 

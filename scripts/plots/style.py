@@ -21,8 +21,8 @@ from data import FEW_OPEN, percent  # noqa: E402
 COLOURS = ["#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#000000", "#7F7F7F"]
 MARKERS = ["o", "s", "^", "D", "v", "P", "X", "*"]
 MAX_LINES = len(COLOURS)
-LATENCY = "latency; failed requests count as their timeout"
-LATENCY_UPWARDS = LATENCY.replace(" count", "\ncount")  # beside an axis there is less room
+LATENCY = "latency; failed requests rank above all"
+LATENCY_UPWARDS = "latency; a gap if it\nlands on a failed request"  # This fits beside an axis.
 PHONE_INCHES = 4.2  # At this width, the text of a picture stays legible on a phone.
 DRAWN_BY = "ballast plot"
 FORMATS = {  # The metadata name the creator, and leave out the date.

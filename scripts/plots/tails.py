@@ -19,10 +19,11 @@ def chosen(results, has):
 
 
 def cumulative(histogram):
-    """Values, and the share of all that does not exceed each."""
+    """Values, and the share of all that does not exceed each. Failures keep it below 100 %."""
     values = np.array([value for value, _ in histogram])
     counts = np.array([count for _, count in histogram], dtype=float)
-    return values, np.cumsum(counts) / counts.sum()
+    is_finite = np.isfinite(values)
+    return values[is_finite], (np.cumsum(counts) / counts.sum())[is_finite]
 
 
 def draw_steps(kind, results, series, points, label=style.named):
@@ -47,9 +48,9 @@ def share_axis(ax):
 
 
 def cdf(results):
-    series = [s for s in results.series if s.latency]
+    series = [s for s in results.series if cumulative(s.latency)[0].size]
     if not series:
-        raise NoData("cdf: there were no requests, or latency.csv is missing")
+        raise NoData("cdf: no request succeeded, or latency.csv is missing")
     fig, axes = draw_steps("cdf", results, series, lambda s: cumulative(s.latency))
     style.title(fig, "Latency from the intended send time", results)
     style.log_time(axes[0].xaxis, few_ticks=len(axes) > 1)
@@ -62,7 +63,7 @@ def cdf(results):
 def ccdf(results):
     def tail(cell):
         values, share = cumulative(cell.latency)
-        return values[:-1], 1 - share[:-1]  # The greatest value has nothing above it.
+        return values[share < 1], 1 - share[share < 1]  # A log scale cannot show 0.
 
     series = [s for s in results.series if len(s.latency) > 1]
     if not series:

@@ -87,7 +87,7 @@ def per_second(rows, *names):
 
 
 def latency_line(ax, rows, name, **look):
-    ended = [row for row in rows if row["failed_share"]]
+    ended = [row for row in rows if int(row["ok"])]
     ax.plot(middles(ended), column(ended, name, 1e-9), **look)
 
 
@@ -96,7 +96,7 @@ def latency_axis(ax):
         style.log_time(ax.yaxis)
     else:
         ax.set_yticks([])
-    ax.set_ylabel(style.LATENCY_UPWARDS)
+    ax.set_ylabel("latency of the successes")
 
 
 def overlaid(results, series, which):

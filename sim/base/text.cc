@@ -212,4 +212,16 @@ std::string wrap(std::string_view first, std::string_view quoted, std::size_t in
   return out;
 }
 
+std::vector<std::string> parts_between(char separator, std::string_view text) {
+  std::vector<std::string> parts(1);
+  for (const char c : text) {
+    if (c == separator) {
+      parts.emplace_back();
+    } else {
+      parts.back() += c;
+    }
+  }
+  return parts;
+}
+
 }  // namespace ballast

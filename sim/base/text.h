@@ -77,4 +77,7 @@ std::string first_sentence(const std::string& text);
 std::string wrap(std::string_view first, std::string_view text, std::size_t indent,
                  std::size_t width = 100);
 
+// Splits the text. Empty parts are kept.
+std::vector<std::string> parts_between(char separator, std::string_view text);
+
 }  // namespace ballast

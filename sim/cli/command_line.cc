@@ -21,10 +21,10 @@
 #include "sim/command/interrupt.h"
 #include "sim/command/options.h"
 #include "sim/command/shipped.h"
+#include "sim/command/watchdog.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/output.h"
 #include "sim/output/files/version.h"
-#include "sim/run/watchdog.h"
 
 #ifdef __GLIBC__
 #include <malloc.h>

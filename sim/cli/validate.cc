@@ -10,7 +10,7 @@
 #include "sim/command/load.h"
 #include "sim/command/show_result.h"
 #include "sim/output/files/invocation.h"
-#include "sim/run/findings/elections.h"
+#include "sim/run/no_leader.h"
 #include "sim/run/run.h"
 #include "sim/scenario/notes.h"
 #include "sim/scenario/offered_load.h"
@@ -87,8 +87,8 @@ Duration make_pace_even(Scenario& scenario) {
     workload.stop.reset();
     return {};
   }
-  const Duration elected = std::min(workload.start, inactivity_timeout_of(scenario) * 5);
-  return std::exchange(workload.start, elected) - elected;
+  const Duration elected = std::min(workload.earliest_start(), inactivity_timeout_of(scenario) * 5);
+  return std::exchange(workload.start, elected).value_or(elected) - elected;
 }
 
 // Only a run can tell how fast events come. So this plays the beginning twice, with a few events

@@ -17,8 +17,8 @@ string(JOIN | ballast_cold_sources
   "/extensions/programs/servers/(first_start|machine_files|scenario|spec)[.]cc$"
   "^algorithms/.*/(config|mutants|notes|products|trace_files)[.]cc$"
   "^algorithms/monitoring/(parser|sources)[.]cc$")
-# These files of a cold folder run for each line of a history or an access log, so they are hot.
-set(ballast_hot_sources "^sim/scenario/(json|read_file|recording_file)[.]cc$")
+# These files of a cold folder run for each request, or each line of a file, so they are hot.
+set(ballast_hot_sources "^sim/scenario/(json|read_file|recording_file|selection)[.]cc$")
 
 # A folder is one translation unit, unless it is merged with others here. Each line has the name of
 # a unit and the pattern of its sources, and the first line that matches counts. A unit never joins
@@ -31,7 +31,7 @@ set(ballast_merged_units
   protocol   "^sim/protocol/"
   history    "^sim/history/"
   scenario   "^sim/scenario/"
-  run        "^sim/run/"
+  run        "^sim/(explain|run)/"
   algorithm  "^algorithms/"
   observers  "/observability/.*/(collector|details|spans|tracer)[.]cc$"
   extension  "${ballast_cold_sources}"

@@ -78,18 +78,6 @@ std::string OptionSpec::shown_form() const {
   return text;
 }
 
-std::vector<std::string> parts_between(char separator, std::string_view text) {
-  std::vector<std::string> parts(1);
-  for (const char c : text) {
-    if (c == separator) {
-      parts.emplace_back();
-    } else {
-      parts.back() += c;
-    }
-  }
-  return parts;
-}
-
 std::string replaced(std::string text, std::string_view from, std::string_view to) {
   for (std::size_t i = 0; (i = text.find(from, i)) != std::string::npos; i += to.size()) {
     text.replace(i, from.size(), to);

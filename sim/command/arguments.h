@@ -107,9 +107,6 @@ struct CommandSpec {
   ExitCode (*wrapper)(const CommandSpec& command, const Arguments& arguments) = nullptr;
 };
 
-// Splits the text. Empty parts are kept.
-std::vector<std::string> parts_between(char separator, std::string_view text);
-
 // Replaces every occurrence of `from` with `to`.
 std::string replaced(std::string text, std::string_view from, std::string_view to);
 

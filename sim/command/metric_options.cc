@@ -13,14 +13,41 @@
 namespace ballast {
 namespace {
 
-// For an unknown name, adds a report to `mistakes`.
-std::optional<Metric> look_up_metric(std::string_view name, std::span<const Metric> known,
+std::vector<Metric> nameable_metrics_of_all(std::span<const Scenario> scenarios) {
+  std::vector<Metric> all;
+  for (const Scenario& each : scenarios) add_metrics(all, nameable_metrics(each));
+  return all;
+}
+
+// Splits a list at those commas that stand outside braces.
+std::vector<std::string> names_in(const std::string& list) {
+  std::vector<std::string> names;
+  for (const std::string& part : parts_between(',', list)) {
+    if (!names.empty() && names.back().find('{') != std::string::npos &&
+        !names.back().ends_with('}')) {
+      names.back() += "," + part;
+    } else {
+      names.push_back(part);
+    }
+  }
+  return names;
+}
+
+// Returns the metric if any of the scenarios has it, and else adds a report to `mistakes`.
+std::optional<Metric> look_up_metric(std::string_view name, std::span<const Scenario> scenarios,
                                      std::vector<ErrorReport>& mistakes) {
-  if (std::optional<Metric> found = find_metric(name, known)) return found;
-  if (const std::string why = key_needed_by(name); !why.empty()) {
-    mistakes.push_back({ErrorCode::missing_key, why});
+  NamedMetric refused;
+  for (const Scenario& each : scenarios) {
+    const NamedMetric named = find_metric(name, each);
+    if (named.metric) return named.metric;
+    if (refused.problem.empty()) refused = named;
+  }
+  if (!refused.problem.empty()) {
+    mistakes.push_back({refused.code, refused.problem});
     return std::nullopt;
   }
+  name = name.substr(0, name.find('{'));
+  const std::vector<Metric> known = nameable_metrics_of_all(scenarios);
   std::vector<std::string_view> names;
   for (const Metric& each : known) names.push_back(each.name);
   mistakes.push_back({ErrorCode::unknown_name,
@@ -30,8 +57,9 @@ std::optional<Metric> look_up_metric(std::string_view name, std::span<const Metr
 }
 
 void reject_metrics(std::string_view option, const std::vector<ErrorReport>& mistakes,
-                    std::span<const Metric> known) {
+                    std::span<const Scenario> scenarios) {
   if (mistakes.empty()) return;
+  const std::vector<Metric> known = nameable_metrics_of_all(scenarios);
   std::vector<std::string> names;
   for (const Metric& each : known) names.push_back(each.name);
   // The metrics of the scenario's own algorithms come last in `known`, but are the least familiar.
@@ -55,21 +83,21 @@ void reject_metrics(std::string_view option, const std::vector<ErrorReport>& mis
 
 }  // namespace
 
-std::vector<Metric> parse_metrics(const std::string& list, std::span<const Metric> known) {
+std::vector<Metric> parse_metrics(const std::string& list, std::span<const Scenario> scenarios) {
   std::vector<Metric> metrics;
   if (list.empty()) return metrics;
   std::vector<ErrorReport> mistakes;
-  for (const std::string& name : parts_between(',', list)) {
-    if (const auto metric = look_up_metric(name, known, mistakes))
-      add_metrics(metrics, {&*metric, 1});
+  for (const std::string& name : names_in(list)) {
+    if (const auto metric = look_up_metric(name, scenarios, mistakes))
+      add_asked_metric(metrics, *metric);
   }
-  reject_metrics("--metrics", mistakes, known);
+  reject_metrics("--metrics", mistakes, scenarios);
   return metrics;
 }
 
 std::vector<Requirement> parse_requirements(std::string_view option,
                                             const std::vector<std::string>& texts,
-                                            std::span<const Metric> known) {
+                                            std::span<const Scenario> scenarios) {
   std::vector<Requirement> required;
   std::vector<ErrorReport> mistakes;
   for (const std::string& written : texts) {
@@ -81,7 +109,7 @@ std::vector<Requirement> parse_requirements(std::string_view option,
            formatted(
                "got {}; expected a metric, <, <=, > or >=, and a bound, in quotes: 'p99<=200ms'",
                in_quotes(written))});
-    } else if (const auto metric = look_up_metric(text.substr(0, at), known, mistakes)) {
+    } else if (const auto metric = look_up_metric(text.substr(0, at), scenarios, mistakes)) {
       if (text[at] == '=') text.insert(at, 1, metric->higher_is_better ? '>' : '<');
       if (const auto requirement = parse_requirement(*metric, text.substr(at))) {
         required.push_back(*requirement);
@@ -92,14 +120,8 @@ std::vector<Requirement> parse_requirements(std::string_view option,
       }
     }
   }
-  reject_metrics(option, mistakes, known);
+  reject_metrics(option, mistakes, scenarios);
   return required;
-}
-
-std::vector<Metric> nameable_metrics_of_all(std::span<const Scenario> scenarios) {
-  std::vector<Metric> all;
-  for (const Scenario& each : scenarios) add_metrics(all, nameable_metrics(each));
-  return all;
 }
 
 std::vector<Metric> metrics_for_all(std::span<const Scenario> scenarios) {

@@ -10,7 +10,7 @@
 
 #include "sim/command/arguments.h"
 #include "sim/command/terminal.h"
-#include "sim/run/trace_level.h"
+#include "sim/output/record/trace_level.h"
 #include "sim/trials/seeds.h"
 
 namespace ballast {

@@ -4,11 +4,13 @@
 
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
+#include "sim/fault/following.h"
 #include "sim/measure/latency.h"
 #include "sim/output/files/statistics.h"
 #include "sim/output/files/summary.h"
+#include "sim/output/findings.h"
+#include "sim/output/requests.h"
 #include "sim/output/tallies.h"
-#include "sim/run/faults.h"
 
 namespace ballast {
 namespace {
@@ -85,14 +87,24 @@ std::string faults(const RunOutcome& outcome, const NodeNames& names) {
   return outcome.faults.empty() ? "none" : joined(shown, "; ");
 }
 
+// With too few requests, a high percentile is only another name for the maximum.
+std::string percentiles_text(const Requests& requests) {
+  std::vector<std::string> parts;
+  for (const auto& [name, fewest] :
+       {std::pair("p50", 1u), {"p99", 100}, {"p999", 1000}, {"max", 1}}) {
+    const ResultCell latency = latency_cell(requests, name);
+    if (requests.count() >= fewest) parts.push_back(formatted("{} {}", name, latency.text));
+  }
+  return joined(parts);
+}
+
 void add_requests(const RunOutcome& outcome, const Requests& requests,
                   std::vector<ResultLine>& lines) {
   if (outcome.operations.invoked == 0) return;
-  const LatencySummary latency = latency_summary(requests.answered, requests.failed);
   lines.push_back(
       {"operations",
        formatted(
-           "{} failed: {} ok{}{}{}{}; {} ok/s", share_text(latency.failed, latency.requests),
+           "{} failed: {} ok{}{}{}{}; {} ok/s", share_text(requests.failed, requests.count()),
            with_commas(outcome.operations.ok),
            outcome.operations.fail == 0 ? "" : ", " + counted(outcome.operations.fail, "error"),
            if_any(outcome.operations.info, ", {} unanswered"),
@@ -103,16 +115,10 @@ void add_requests(const RunOutcome& outcome, const Requests& requests,
            fixed_point(
                static_cast<std::int64_t>((outcome.metrics.requests.throughput.milli() + 50) / 100),
                1))});
-  if (latency.requests == 0) return;
-  // With too few requests, a high percentile is only another name for the maximum.
-  lines.push_back(
-      {"latency", joined({"p50 " + rounded(latency.p50),
-                          latency.requests < 100 ? "" : "p99 " + rounded(latency.p99),
-                          latency.requests < 1000 ? "" : "p999 " + rounded(latency.p999),
-                          "max " + rounded(latency.max)})});
-  if (latency.failed == 0) return;
-  lines.push_back({"latency", std::string(failures_count)});
-  lines.push_back({"latency", p99_of_successes(requests)});
+  if (requests.count() == 0) return;
+  lines.push_back({"latency", percentiles_text(requests)});
+  if (requests.failed > 0 && requests.answered.count() > 0)
+    lines.push_back({"latency", "of the successes: " + percentiles_text(requests.successes())});
   if (outcome.service.open_requests.failures == 0) return;
   lines.push_back(
       {"latency", formatted("the failures include {} still open at {}, which {}",
@@ -125,7 +131,7 @@ void add_requests(const RunOutcome& outcome, const Requests& requests,
 // Whether a metric tells the reader of this run something. summary.json has it in any case.
 bool is_eventful(const Metric& metric, const MetricValue& value, const RunOutcome& outcome) {
   if (!value.is_observed() || value.value == metric.calm_value) return false;
-  const bool had_trouble = !outcome.faults.empty() || outcome.metrics.requests.failed.count() > 0;
+  const bool had_trouble = !outcome.faults.empty() || outcome.metrics.requests.failed > 0;
   return metric.shown == MetricShown::if_eventful ||
          (metric.shown == MetricShown::after_trouble && had_trouble);
 }
@@ -144,14 +150,21 @@ void add_values(const Scenario& scenario, const RunOutcome& outcome, std::span<c
                 std::vector<ResultLine>& lines) {
   const std::vector<Metric> known = metrics_for(scenario);
   for (const auto& [name, value] : outcome.metrics.others.all()) {
-    const std::optional<Metric> metric = find_metric(name, known);
-    if (!metric || !value.is_observed()) continue;
-    if (is_eventful(*metric, value, outcome) || index_of(asked, name) < asked.size())
-      lines.push_back({"metrics", value_line(*metric, value)});
+    const std::size_t index = index_of(known, name);
+    if (index == known.size() || !value.is_observed()) continue;
+    if (is_eventful(known[index], value, outcome) || index_of(asked, name) < asked.size())
+      lines.push_back({"metrics", value_line(known[index], value)});
   }
   for (const Metric& each : asked) {
-    if (!outcome.metrics.others.of(each.name).is_observed())
-      lines.push_back({"metrics", value_line(each, outcome.metrics.value(each))});
+    if (index_of(known, each.name) < known.size() &&
+        outcome.metrics.others.of(each.name).is_observed())
+      continue;
+    const MetricValue value = outcome.metrics.value(each);
+    lines.push_back({"metrics", value_line(each, value)});
+    if (!each.is_pooled() || !is_failed_latency(each.unit, value.value)) continue;
+    const MetricValue beside = outcome.metrics.requests_of(each).successes().value(each);
+    if (beside.is_observed())
+      lines.back().text += formatted(" (ok: {})", metric_words(each.unit, beside.value));
   }
 }
 
@@ -179,11 +192,6 @@ void add_checks(const Scenario& scenario, const RunOutcome& outcome,
 
 }  // namespace
 
-std::string p99_of_successes(const Requests& requests) {
-  if (requests.answered.count() == 0 || requests.failed.count() * 100 < requests.count()) return {};
-  return "p99 of the successes: " + rounded(requests.answered.quantile({99, 100}));
-}
-
 std::string verdict_line(const Scenario& scenario, const RunOutcome& outcome,
                          const Painter& paint) {
   return result_text({.headline = run_headline(scenario, outcome), .verdict = outcome.verdict},
@@ -193,7 +201,7 @@ std::string verdict_line(const Scenario& scenario, const RunOutcome& outcome,
 Result run_verdict(const Scenario& scenario, const RunOutcome& outcome, const Story* story) {
   Result result{.headline = run_headline(scenario, outcome),
                 .verdict = outcome.verdict,
-                .notes = outcome.notes};
+                .notes = notes_of(scenario, outcome)};
   // The headline has the first missed bound, or else the first reason.
   const bool has_bound = leads_with_missed_bound(outcome);
   for (std::size_t i = has_bound ? 1 : 0; i < outcome.expectation.missed.size(); ++i)
@@ -232,7 +240,7 @@ std::vector<ResultLine> run_details(const Scenario& scenario, const RunOutcome& 
     lines.push_back({"recovery", rounded(*outcome.healing.recovery_time) +
                                      " from healing to the first answer"});
   add_values(scenario, outcome, asked, lines);
-  for (const Note& each : outcome.findings)
+  for (const Note& each : findings_of(scenario, outcome))
     lines.push_back({"findings", visible(each.message) + "."});
   add_checks(scenario, outcome, lines);
   return lines;

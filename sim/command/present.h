@@ -17,8 +17,4 @@ std::vector<ResultLine> run_details(const Scenario& scenario, const RunOutcome& 
 // The headline of run_verdict() as a line for the terminal.
 std::string verdict_line(const Scenario& scenario, const RunOutcome& outcome, const Painter& paint);
 
-// "p99 of the successes: 3.04 s", if so many requests failed that the p99 of all is a timeout.
-// Otherwise empty.
-std::string p99_of_successes(const Requests& requests);
-
 }  // namespace ballast

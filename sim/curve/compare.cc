@@ -5,6 +5,7 @@
 
 #include "sim/base/fingerprint.h"
 #include "sim/measure/latency.h"
+#include "sim/run/readiness.h"
 #include "sim/run/run.h"
 #include "sim/trials/interval.h"
 
@@ -30,9 +31,7 @@ namespace {
 // is kept at every power of two. It leaves out the client, whose id depends on the number of nodes.
 class JobDigests final : public Recorder {
  public:
-  OccurrenceMask wants() const override { return 0; }
-  bool wants_states() const override { return false; }
-  void see(const Occurrence&, const World&) override {}
+  bool wants_findings() const override { return false; }
   void line(const HistoryLine& line) override {
     if (!line.invocation) return;
     const ClientOperation& op = *line.operation;
@@ -76,17 +75,20 @@ ComparedRun compared_run(const Scenario& scenario) {
           outcome.operations.open,
           outcome.operations.abandoned,
           outcome.service.failovers.count() > 0 || outcome.service.ends_in_failover,
-          outcome.outages.idle_faults > 0,
+          outcome.idle_faults > 0,
           jobs.digests(),
           scenario.workload && scenario.workload->is_closed_loop(),
           outcome.service.failures};
 }
 
+bool waits_for_service(const Scenario& scenario) {
+  return scenario.workload && !scenario.workload->start && !scenario.workload->script;
+}
+
 // Returns a percentile or the maximum in 1024ths. It interpolates, because a difference is often
 // smaller than a bucket of the histogram.
 WideSigned order_statistic(const Requests& requests, const Metric& metric) {
-  return all_requests(requests.answered, requests.failed)
-      .interpolated(percentile_of(metric.name).value_or(Ratio{1, 1}));
+  return requests.ranked().interpolated(percentile_of(metric.figure()).value_or(Ratio{1, 1}));
 }
 
 // The latency without the warm-up, if the run has measured that.
@@ -108,13 +110,14 @@ std::vector<WideSigned> values_by_seed(const std::vector<const ComparedRun*>& ru
     if (is_steady) {
       values.push_back(*steady_value(*run, metric));
     } else if (metric.is_order_statistic()) {
-      values.push_back(order_statistic(run->metrics.requests, metric));
+      values.push_back(order_statistic(run->metrics.requests_of(metric), metric));
     } else {
       parts.push_back(*run->metrics.part(metric));
     }
   }
   if (std::ranges::any_of(parts, &Quotient::weight)) return linearised(parts);
-  values.resize(runs.size());
+  // The mean of no success ranks last, as Histogram::interpolated() ranks a failure.
+  values.resize(runs.size(), metric.is_latency() ? Duration::max().ns : 0);
   return values;
 }
 
@@ -157,7 +160,7 @@ MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t ind
     const std::size_t v = valued[i];
     paired.push_back(values_by_seed(common[i], metric, is_steady));
     if (is_steady) result.values[v] = estimate_mean(paired[i], all.confidence);
-    fine[v] = is_pooled_order ? order_statistic(all.variants[v].requests, metric)
+    fine[v] = is_pooled_order ? order_statistic(all.variants[v].requests_of(metric), metric)
                               : result.values[v].value;
   }
   const auto best = std::ranges::min_element(valued, {}, [&](std::size_t v) {
@@ -170,7 +173,16 @@ MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t ind
   for (Difference& pair : result.differences) {
     pair.a = valued[pair.a];
     pair.b = valued[pair.b];
-    if (is_pooled_order) use_pooled_difference(fine[pair.a] - fine[pair.b], pair);
+    const auto has_failed = [&](std::size_t v) {
+      return is_failed_latency(metric.unit, result.values[v].value, 1 << fine_bits);
+    };
+    if (has_failed(pair.a) || has_failed(pair.b)) {
+      use_pooled_difference(
+          (has_failed(pair.a) - has_failed(pair.b)) * (WideSigned{failed_latency} << fine_bits),
+          pair);
+    } else if (is_pooled_order) {
+      use_pooled_difference(fine[pair.a] - fine[pair.b], pair);
+    }
     // A lower limit cannot show that its variant has the lower value.
     const std::size_t lower = pair.estimate.value < 0 ? pair.a : pair.b;
     pair.is_significant &= result.values[lower].limited_runs == 0;
@@ -227,22 +239,35 @@ bool PairedComparison::fails_more(std::size_t a, std::size_t b) const {
   const Requests& of_b = variants[b].requests;
   const MetricComparison& failed = of(failed_metric.info.name);
   constexpr WideSigned one_percent = scale_of(MetricUnit::share) / 100 << fine_bits;
-  return failed.is_better(b, a) || (failed.values[a].value - failed.values[b].value > one_percent &&
-                                    failure_rates_differ(of_a.failed.count(), of_a.count(),
-                                                         of_b.failed.count(), of_b.count()));
+  return failed.is_better(b, a) ||
+         (failed.values[a].value - failed.values[b].value > one_percent &&
+          failure_rates_differ(of_a.failed, of_a.count(), of_b.failed, of_b.count()));
 }
 
 VariantRuns::VariantRuns(const std::vector<Scenario>& variants, const SeedList& seeds,
                          WorkerPool& pool)
     : variant_count_(variants.size()), runs_(seeds.size() * variants.size()) {
-  pool.run_all(runs_.size(), [&](std::size_t i) {
+  const auto scenario_of_run = [&](std::size_t i) {
     Scenario scenario = variants[i % variant_count_];
     scenario.seed = seeds[i / variant_count_];
+    return scenario;
+  };
+  // All variants get the same requests, so clients that wait for the service wait for the slowest.
+  std::vector<Duration> starts(runs_.size());
+  pool.run_all(runs_.size(), [&](std::size_t i) {
+    if (waits_for_service(variants[i % variant_count_]))
+      starts[i] = start_of_workload(scenario_of_run(i));
+  });
+  pool.run_all(runs_.size(), [&](std::size_t i) {
+    Scenario scenario = scenario_of_run(i);
+    if (waits_for_service(scenario))
+      scenario.workload->start =
+          std::ranges::max(std::span(starts).subspan(i - i % variant_count_, variant_count_));
     runs_[i] = compared_run(scenario);
   });
   // The steady state is detected from answered requests only.
   without_warmup_ = std::ranges::all_of(runs_, [](const ComparedRun& run) {
-    return run.statistics && run.metrics.requests.failed.count() == 0;
+    return run.statistics && run.metrics.requests.failed == 0;
   });
 }
 
@@ -273,7 +298,7 @@ PairedComparison VariantRuns::compare(const std::vector<std::size_t>& variants,
     }
     for (const FailureRow& row : each.failures) totals.failures[row.label] += row.count;
     totals.verdicts.push_back(each.end);
-    if (each.metrics.requests.failed.count() > 0) result.test_confidence = for_all(confidence, 2);
+    if (each.metrics.requests.failed > 0) result.test_confidence = for_all(confidence, 2);
     // The clients of a closed loop react to answers, even if the digests end before they do.
     if (each.is_closed_loop || !same_jobs(each.jobs, runs[i - i % count]->jobs))
       result.same_jobs = false;

@@ -50,7 +50,8 @@ FrontierProbe probe_seeds(const Scenario& base, const std::vector<Requirement>& 
     Scenario scenario = base;
     scenario.seed = seeds[i];
     scenario.expect = {Verdict::held, {}, required};
-    scenario.asked_metrics = required_metrics(required);
+    scenario.asked_metrics.clear();
+    ask_for_metrics(scenario, required_metrics(required));
     runs[i] = probe_run(scenario, required);
   });
   FrontierProbe probe;

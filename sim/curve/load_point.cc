@@ -9,7 +9,9 @@
 #include "sim/base/text.h"
 #include "sim/measure/latency.h"
 #include "sim/measure/steady_state.h"
+#include "sim/run/readiness.h"
 #include "sim/run/run.h"
+#include "sim/scenario/selection.h"
 
 namespace ballast {
 namespace {
@@ -33,15 +35,16 @@ class LoadWindow final : public Recorder {
         warms_up_for_(std::max(requests_, plan.warms_up_for)),
         next_warmup_test_(warms_up_for_ / 2) {}
 
-  OccurrenceMask wants() const override { return 0; }
   bool wants_findings() const override { return false; }
-  void see(const Occurrence&, const World&) override {}
 
   void begin(const Scenario& scenario, const World& world) override {
     world_ = &world;
     const Workload& workload = *scenario.workload;
-    timeout_ = workload.timeout;
-    start_ = Time{} + workload.start;
+    for (const Metric& each : scenario.asked_metrics) {
+      if (each.is_pooled() && !each.selection().empty())
+        selected.try_emplace(each.selection(), selection_of(each.selection(), scenario));
+    }
+    start_ = Time{} + start_of_workload(scenario);
     usage = usage_before = std::vector<Usage>(scenario.server_count());
     if (workload.jobs) earliest_ = saturating_add(start_, workload.jobs->warmup_time());
     if (scenario.faults.empty()) return;
@@ -57,10 +60,11 @@ class LoadWindow final : public Recorder {
     const Duration waited = op.returned - op.invoked;
     const bool is_ok = op.outcome == Completion::ok;
     if (!first_latency_) first_latency_ = is_ok ? waited : Duration{};
-    const Duration latency = is_ok ? waited : std::max(waited, timeout_);
-    if (!from) return warmup_.ended(op.number, is_ok, latency);
+    if (!from) return warmup_.ended(op.number, is_ok, waited);
     // With faults, an earlier request may have waited for the first election.
-    if (!latest_ || op.invoked >= *from) (is_ok ? answered : failed).record(latency);
+    if (latest_ && op.invoked < *from) return;
+    all.add(op, line.failure);
+    for (auto& [tags, some] : selected) some.add(op, line.failure);
   }
 
   // With faults the window ends with the run, whose last sample comes just before.
@@ -81,8 +85,8 @@ class LoadWindow final : public Recorder {
   std::optional<Time> from;
   std::optional<Time> to;
   std::uint64_t invoked = 0;  // since the warm-up or the window began
-  Histogram answered;
-  Histogram failed;
+  SelectedRequests all;
+  std::map<std::string, SelectedRequests> selected;  // The key is a Metric::selection().
   bool has_given_up = false;
   // Each server has used this much within the window, and before it.
   std::vector<Usage> usage;
@@ -114,7 +118,7 @@ class LoadWindow final : public Recorder {
     if (latest_) return open_ > max_open_requests;
     if (in_overload_ != InOverload::gives_up || !is_over(*from, now, requests_ / 4)) return false;
     const RequestCounts so_far{
-        .invoked = requests_, .failed = failed.count(), .backlog_growth = backlog_growth()};
+        .invoked = requests_, .failed = all.requests.failed, .backlog_growth = backlog_growth()};
     return so_far.unserved() > requests_ / 10;
   }
 
@@ -165,6 +169,8 @@ class LoadWindow final : public Recorder {
 
   void close(Time now) {
     to = now;
+    all.close({*from, now});
+    for (auto& [tags, some] : selected) some.close({*from, now});
     add_usage(usage, 1);
     stop = true;
   }
@@ -180,7 +186,6 @@ class LoadWindow final : public Recorder {
   SteadyState warmup_{StatisticsSpec{}};  // It hears the requests until the window begins.
   std::uint64_t next_warmup_test_;
   const World* world_ = nullptr;
-  Duration timeout_;
   Time start_;
   Time earliest_;
   std::optional<Time> latest_;  // set if the scenario keeps its own times
@@ -344,9 +349,10 @@ Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t se
     workload.arrivals = is_periodic ? Arrivals(Periodic{rate}) : Arrivals(Poisson{rate});
   }
   if (!s.faults.empty()) return s;
-  workload.start = std::max(workload.start, inactivity_timeout_of(s) * 5);
+  workload.start = start_of_workload(s);
+  if (workload.final_reads) workload.final_reads->at.reset();
   workload.stop.reset();
-  s.duration = workload.start + Duration{std::int64_t{1} << 52};  // 52 days; the window ends it
+  s.duration = *workload.start + Duration{std::int64_t{1} << 52};  // 52 days; the window ends it
   return s;
 }
 
@@ -369,11 +375,10 @@ LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t s
                            : "the run ended at " + to_text(outcome.ended) + ", before its window";
   }
   if (!measured.trouble.empty()) return measured;
-  const Duration length = *window.to - *window.from;
   measured.invoked = window.invoked;
   measured.backlog_growth = window.backlog_growth();
-  measured.ok = window.answered.count();
-  measured.failed = window.failed.count();
+  measured.ok = window.all.requests.answered.count();
+  measured.failed = window.all.requests.failed;
   measured.earlier_growth = window.earlier_growth();
   measured.mean_backlog = window.mean_backlog();
   measured.events = outcome.counters.events;
@@ -382,8 +387,8 @@ LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t s
     measured.refused += used.refused;
     measured.arrivals_at_servers += used.requests;
   }
-  measured.metrics.requests = {
-      window.answered, window.failed, {measured.ok, static_cast<std::uint64_t>(length.ns)}};
+  measured.metrics.requests = window.all.requests;
+  for (const auto& [tags, some] : window.selected) measured.metrics.selected[tags] = some.requests;
   measured.metrics.others = std::move(outcome.metrics.others);
   measured.busiest_by_group = busiest_by_group(s, window);
   return measured;

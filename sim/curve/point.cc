@@ -113,12 +113,15 @@ Certainty judge_objective(const CurvePoint& point, const CompleteRuns& runs,
 // Simulation, 2007, section III.5). Short runs tend to have a lower percentile than all together,
 // so the interval reaches around both. It needs ten requests beyond the percentile in each run.
 void bound_by_sections(const Metric& metric, const CompleteRuns& runs, MetricEstimate& estimate) {
-  const std::optional<Ratio> share = percentile_of(metric.name);
+  const std::optional<Ratio> share = percentile_of(metric.figure());
   if (!share || !metric.is_pooled() || runs.size() < 3) return;
   std::vector<WideSigned> values;
   for (const LoadRun* run : runs) {
-    if (run->invoked - share->of(run->invoked) < 10) return;
-    values.push_back(WideSigned{run->metrics.value(metric).value} << fine_bits);
+    const std::uint64_t requests =
+        metric.selection().empty() ? run->invoked : run->metrics.requests_of(metric).count();
+    const std::uint64_t latency = run->metrics.value(metric).value;
+    if (requests - share->of(requests) < 10 || latency == failed_latency) return;
+    values.push_back(WideSigned{latency} << fine_bits);
   }
   const WideSigned mean =
       std::accumulate(values.begin(), values.end(), WideSigned{0}) / std::ssize(values);

@@ -25,7 +25,9 @@ RetryBudget budget_of(const Workload& workload) {
   return budget;
 }
 
-Duration since_start(const Workload& workload, Time now) { return now - (Time{} + workload.start); }
+Duration since_start(const Workload& workload, Time now) {
+  return now - (Time{} + workload.earliest_start());
+}
 
 bool has_stopped(const Workload& workload, Time now) {
   return workload.stop && now >= Time{} + *workload.stop;
@@ -90,7 +92,7 @@ std::unique_ptr<Process> Client::clone() const { return std::make_unique<Client>
 // After a restart, a script or a recording skips what was due while the client was down.
 void Client::start(StepContext& context) {
   begin_extra_reads(context);
-  if (jobs_) jobs_->start(Time{} + workload_.start, workload_.timeout, context);
+  if (jobs_) jobs_->start(Time{} + workload_.earliest_start(), workload_.timeout, context);
   const Duration elapsed = since_start(workload_, context.local_now);
   switch (request_source_) {
     case RequestSource::open_loop:

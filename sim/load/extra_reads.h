@@ -70,7 +70,7 @@ class FinalReadQueue {
   // Random and recorded requests pause from the first turn to the end of the last. Returns the rest
   // of that pause, which is zero or negative at all other times.
   Duration workload_pause_left(Time now) const {
-    return schedule_ && now >= schedule_->at ? schedule_->turn(target_count_) - now : Duration{};
+    return schedule_ && now >= *schedule_->at ? schedule_->turn(target_count_) - now : Duration{};
   }
 
  private:

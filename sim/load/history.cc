@@ -74,7 +74,6 @@ HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
   if (line.failure.place == heard.node && line.failure.peer && session.last_receiver &&
       line.failure.cause.reason() == FailureReason::timeout)
     line.failure.peer = session.last_receiver;
-  ++failures_[line.failure];
   return line;
 }
 
@@ -103,9 +102,6 @@ void HistoryRecorder::end_operation(Session& session, Completion outcome, std::i
   session.current.returned = at;
   --open_count_;
   ++ended_by_outcome_[static_cast<std::size_t>(outcome)];
-  const Duration waited = at - session.current.invoked;
-  (outcome == Completion::ok ? latencies_ : failure_latencies_)
-      .record(charged_latency(outcome, waited));
   if (outcome == Completion::ok) last_success_at_ = at;
   if (!keeps_operations_) return;
   ClientOperation& kept = kept_operations_[session.kept_index];
@@ -120,26 +116,16 @@ std::vector<ClientOperation> HistoryRecorder::crashed(NodeId client, Time at) {
   for (Session& session : sessions_by_client_[client.value]) {
     if (!session.open) continue;
     end_operation(session, Completion::info, 0, at);
-    ++failures_[crash_of(client)];
     cut_short.push_back(session.current);
   }
   return cut_short;
 }
 
-Wide HistoryRecorder::total_open_time(Time now) const {
-  Wide sum = 0;
-  for_each_open(
-      [&](const ClientOperation& op) { sum += static_cast<std::uint64_t>((now - op.invoked).ns); });
-  return sum;
-}
-
 HistoryRecorder HistoryRecorder::without_kept_operations() const {
-  HistoryRecorder copy(/*keep=*/false, client_timeout_);
+  HistoryRecorder copy(/*keep=*/false);
   copy.next_jepsen_process_ = next_jepsen_process_;
   copy.sessions_by_client_ = sessions_by_client_;
   copy.session_count_ = session_count_;
-  copy.latencies_ = latencies_;
-  copy.failure_latencies_ = failure_latencies_;
   copy.last_success_at_ = last_success_at_;
   copy.invoked_count_ = invoked_count_;
   copy.open_count_ = open_count_;

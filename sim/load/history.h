@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -9,7 +10,6 @@
 #include <vector>
 
 #include "sim/check/client_operation.h"
-#include "sim/measure/histogram.h"
 #include "sim/measure/outages.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/fact.h"
@@ -34,12 +34,11 @@ struct HistoryLine {
   }
 };
 
-// Builds the history from the facts Invoked and Returned. Counts and latencies take constant
+// Builds the history from the facts Invoked and Returned. Counts take constant
 // memory. The operations themselves are stored only if `keep` is set.
 class HistoryRecorder {
  public:
-  explicit HistoryRecorder(bool keep, Duration timeout = {})
-      : keeps_operations_(keep), client_timeout_(timeout) {}
+  explicit HistoryRecorder(bool keep) : keeps_operations_(keep) {}
 
   // Records the start or the end of an operation, and returns its line, which is valid until the
   // next call. If the client was handling a message then, `sender` is the source of that message.
@@ -66,12 +65,6 @@ class HistoryRecorder {
     return ended_by_outcome_[static_cast<std::size_t>(outcome)];
   }
   std::uint64_t open_count() const { return open_count_; }
-  // Returns the latencies of successful operations.
-  const Histogram& latencies() const { return latencies_; }
-  // Returns the latencies charged to failed operations; see measure/latency.h.
-  const Histogram& failure_latencies() const { return failure_latencies_; }
-  // Returns why those operations have failed.
-  const FailureCounts& failures() const { return failures_; }
   // Calls `visit` with each open operation.
   void for_each_open(const auto& visit) const {
     for (const auto& sessions : sessions_by_client_) {
@@ -80,13 +73,7 @@ class HistoryRecorder {
       }
     }
   }
-  // Returns the latency charged to an operation. A failure costs at least the timeout.
-  Duration charged_latency(Completion outcome, Duration waited) const {
-    return outcome == Completion::ok ? waited : std::max(waited, client_timeout_);
-  }
   Time last_success_at() const { return last_success_at_; }
-  // Returns the sum of the times that the open operations have waited, in nanoseconds.
-  Wide total_open_time(Time now) const;
 
   // Moves out all operations, open ones included, in invocation order, and stops keeping more. A
   // long run has no memory for a copy.
@@ -126,14 +113,10 @@ class HistoryRecorder {
   void end_operation(Session& session, Completion outcome, std::int64_t value, Time at);
 
   bool keeps_operations_;
-  Duration client_timeout_;
   std::uint64_t next_jepsen_process_ = 0;
   std::vector<std::vector<Session>> sessions_by_client_;
   std::uint64_t session_count_ = 0;
   std::deque<ClientOperation> kept_operations_;
-  Histogram latencies_;
-  Histogram failure_latencies_;
-  FailureCounts failures_;
   Time last_success_at_;
   std::uint64_t invoked_count_ = 0;
   std::uint64_t open_count_ = 0;

@@ -138,16 +138,18 @@ struct ChosenJobModel {
 
 // Says when the clients read all keys that they have tried to change, from each server in turn.
 struct FinalReads {
-  Time at;
+  std::optional<Time> at;  // Scenario::final_reads() fills in the default.
   Duration interval = 1_s;
   // Returns the time at which a server's turn begins; `server` counts from 0. With n servers,
-  // turn(n) is the end of the last turn.
+  // turn(n) is the end of the last turn. REQUIRES `at`.
   Time turn(std::size_t server) const {
-    return saturating_add(at, interval * static_cast<std::int64_t>(server));
+    return saturating_add(*at, interval * static_cast<std::int64_t>(server));
   }
   static constexpr std::string_view name = "final_reads";
   static constexpr auto fields =
-      Fields{field("at", &FinalReads::at, "The time at which the first server is asked.").needed(),
+      Fields{field("at", &FinalReads::at,
+                   "The time at which the first server is asked. With null, the reads follow the "
+                   "duration, and count in no metric but lost_writes."),
              field("interval", &FinalReads::interval, "The time from one server to the next.")
                  .at_least(1)
                  .at_most((3600_s).ns)};
@@ -211,7 +213,7 @@ struct Workload {
   std::optional<Ratio> retry_budget;
   std::optional<BackOff> backoff;
   bool propagate_deadline = false;
-  Duration start;
+  std::optional<Duration> start;  // The default is start_of_workload() in sim/run/readiness.h.
   std::optional<Duration> stop;
   // The next four members are not in `fields`; workload.cc reads, writes and documents them. The
   // JSON key of `jobs` is the model's name. The others are written only if they have an effect.
@@ -231,6 +233,9 @@ struct Workload {
   // Returns the time of a recorded request since `start`, adjusted for `speed`. REQUIRES that
   // index < recorded_count().
   Duration recorded_at(std::size_t index) const;
+  // No request begins before this time, whenever the service is ready.
+  Duration earliest_start() const { return start.value_or(Duration{}); }
+  bool has_final_reads_within_duration() const { return final_reads && final_reads->at; }
   bool has_retries_off() const {
     return !retry_after || *retry_after >= timeout || (retry_budget && retry_budget->is_zero());
   }
@@ -322,7 +327,8 @@ struct Workload {
           .applies(without_script),
       field("final_reads", &Workload::final_reads,
             "Makes each client read all keys that it has tried to change, from one server after "
-            "the other. Random requests pause meanwhile.")
+            "the other. Random requests pause meanwhile. The metric lost_writes turns them on, "
+            "unless this is null.")
           .under("Reads"),
       field("read_after_restart", &Workload::read_after_restart,
             "Whether each client, after any restart of a node, first reads all keys that it has "
@@ -395,8 +401,9 @@ struct Workload {
               },
               "only plain jobs for simulated servers carry a deadline"),
       field("start", &Workload::start,
-            "The time at which requests start. With real servers, the default is the time at which "
-            "they are ready.")
+            "The time at which requests start. With null, they start when the service is ready: "
+            "when, without the faults, real servers have started, or each group that elects a "
+            "leader has one.")
           .applies([](auto& c) { return c.jobs ? "" : c.why_no_request_is_drawn(); }),
       field("stop", &Workload::stop,
             "The time at which requests stop; null for the end of the run.")

@@ -23,7 +23,7 @@ std::uint64_t Histogram::upper_end(std::size_t bucket) {
 
 void Histogram::clear() {
   std::fill(buckets_.begin(), buckets_.end(), 0);
-  count_ = 0;
+  count_ = failures_ = 0;
   sum_ = 0;
   min_ = Duration::max();
   max_ = {};
@@ -34,6 +34,7 @@ void Histogram::add(const Histogram& other) {
   const std::size_t first = bucket(at_least_zero(other.min_));
   for (std::size_t i = first; i < other.buckets_.size(); ++i) buckets_[i] += other.buckets_[i];
   count_ += other.count_;
+  failures_ += other.failures_;
   sum_ += other.sum_;
   min_ = std::min(min_, other.min_);
   max_ = std::max(max_, other.max_);
@@ -70,8 +71,8 @@ std::optional<Histogram> Histogram::from(const std::vector<std::uint64_t>& state
 }
 
 Duration Histogram::mean() const {
-  if (count_ == 0) return {};
-  return {static_cast<std::int64_t>(sum_ / count_)};
+  if (count_ == failures_) return {};
+  return {static_cast<std::int64_t>(sum_ / (count_ - failures_))};
 }
 
 Duration Histogram::quantile(Ratio share) const {
@@ -89,7 +90,7 @@ Duration Histogram::quantile(Ratio share) const {
       return std::clamp(end, min_, max_);
     }
   }
-  return max_;
+  return Duration::max();
 }
 
 std::int64_t Histogram::interpolated(Ratio share) const {
@@ -111,7 +112,7 @@ std::int64_t Histogram::interpolated(Ratio share) const {
                       (((static_cast<Wide>(width) << fine_bits) * inside) >> 32);
     return std::clamp(static_cast<std::int64_t>(fine), min_.ns << fine_bits, max_.ns << fine_bits);
   }
-  return max_.ns << fine_bits;
+  return Duration::max().ns;
 }
 
 std::vector<Histogram::Bucket> Histogram::used_buckets() const {
@@ -119,10 +120,12 @@ std::vector<Histogram::Bucket> Histogram::used_buckets() const {
   for (std::size_t i = bucket(at_least_zero(min_)); i < buckets_.size(); ++i) {
     if (buckets_[i] > 0) used.push_back({upper_end(i), buckets_[i]});
   }
+  if (failures_ > 0) used.push_back({at_least_zero(Duration::max()), failures_});
   return used;
 }
 
 std::pair<std::uint64_t, std::uint64_t> Histogram::bucket_around(Duration value) {
+  if (value == Duration::max()) return {at_least_zero(value), at_least_zero(value)};
   const std::size_t own = bucket(at_least_zero(value));
   return {own == 0 ? 0 : upper_end(own - 1) + 1, upper_end(own)};
 }
@@ -137,9 +140,9 @@ std::uint64_t Histogram::count_up_to(Duration value) const {
 std::uint64_t Histogram::share_up_to(std::int64_t fine) const {
   constexpr unsigned bits = 40;
   const auto value = static_cast<std::uint64_t>(std::max<std::int64_t>(fine, 0));
-  if (count_ == 0 || value >> fine_bits >= static_cast<std::uint64_t>(max_.ns)) {
-    return std::uint64_t{1} << bits;
-  }
+  if (count_ == 0) return std::uint64_t{1} << bits;
+  if (value >> fine_bits >= static_cast<std::uint64_t>(max_.ns))
+    return static_cast<std::uint64_t>((Wide{count_ - failures_} << bits) / count_);
   // A bucket includes its upper end.
   const std::size_t own = bucket((value + (1u << fine_bits) - 1) >> fine_bits);
   std::uint64_t below = 0;

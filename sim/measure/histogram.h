@@ -18,6 +18,9 @@ namespace ballast {
 // Log-linear: every power of two is divided into 128 equal buckets, values below 256 ns are exact.
 // A quantile is reported as the upper end of its bucket, at most 1/128 (0.8 %) above the true one.
 // Counts, sum, minimum and maximum are exact.
+//
+// A histogram may also count failures. They have no duration and rank above every value, so a
+// quantile that lands on one is Duration::max(). The sum, the extremes and state() leave them out.
 class Histogram {
  public:
   // Serialises the histogram: both halves of the sum, minimum, maximum, and the index and count of
@@ -37,6 +40,10 @@ class Histogram {
     min_ = std::min(min_, value);
     max_ = std::max(max_, value);
   }
+  void record_failures(std::uint64_t count) {
+    count_ += count;
+    failures_ += count;
+  }
   void clear();
   // Merges another histogram into this one, without loss.
   void add(const Histogram& other);
@@ -52,7 +59,7 @@ class Histogram {
   Duration quantile(Ratio share) const;
   // The quantile, interpolated linearly within its bucket, in 1024ths of a nanosecond. It has the
   // worst-case error of quantile() but not its bias: for a smooth distribution the relative error
-  // is a few 100,000ths.
+  // is a few 100,000ths. It is the largest number if it lands on a failure.
   std::int64_t interpolated(Ratio share) const;
   struct Bucket {
     std::uint64_t up_to = 0;  // in nanoseconds
@@ -82,7 +89,8 @@ class Histogram {
   static std::uint64_t upper_end(std::size_t bucket);
 
   std::vector<std::uint64_t> buckets_;  // grows on demand
-  std::uint64_t count_ = 0;
+  std::uint64_t count_ = 0;             // This includes the failures.
+  std::uint64_t failures_ = 0;
   Wide sum_ = 0;
   Duration min_ = Duration::max();
   Duration max_;

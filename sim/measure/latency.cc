@@ -12,24 +12,6 @@ std::string abandoned_text(std::uint64_t requests) {
   return formatted("{} failed when the client itself crashed", counted(requests, "open request"));
 }
 
-Histogram all_requests(const Histogram& answered, const Histogram& failed) {
-  Histogram all = answered;
-  all.add(failed);
-  return all;
-}
-
-LatencySummary latency_summary(const Histogram& answered, const Histogram& failed) {
-  const Histogram all = all_requests(answered, failed);
-  return {all.count(),
-          failed.count(),
-          all.mean(),
-          all.quantile({1, 2}),
-          all.quantile({9, 10}),
-          all.quantile({99, 100}),
-          all.quantile({999, 1000}),
-          all.max()};
-}
-
 std::string share_decimal(std::uint64_t part, std::uint64_t whole) {
   if (whole == 0) return {};
   constexpr std::uint64_t all = 1'000'000'000;

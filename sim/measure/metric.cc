@@ -6,7 +6,6 @@
 #include "sim/base/parse.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
-#include "sim/measure/latency.h"
 
 namespace ballast {
 namespace {
@@ -39,7 +38,47 @@ std::string quotient_text(WideSigned total, WideSigned divisor, WideSigned enoug
   return fixed_point(total < 0 ? -digits : digits, decimals);
 }
 
+const SelectedTotals* totals_of(const std::vector<SelectedTotals>& all, const Metric& metric) {
+  const auto found = std::ranges::find(all, metric.selection(), &SelectedTotals::selection);
+  return found == all.end() ? nullptr : &*found;
+}
+
+SelectedTotals& place_of(std::vector<SelectedTotals>& all, const std::string& selection) {
+  const auto found = std::ranges::find(all, selection, &SelectedTotals::selection);
+  return found == all.end() ? all.emplace_back(SelectedTotals{selection}) : *found;
+}
+
+// A meter's latency may land on a failed request too. The mean over runs then has no value either.
+bool has_failed_run(const Metric& metric, const std::vector<Quotient>& parts) {
+  return !metric.is_pooled() && std::ranges::any_of(parts, [&](const Quotient& each) {
+    return is_failed_latency(metric.unit, static_cast<WideSigned>(each.total));
+  });
+}
+
+const Requests no_requests_selected;
+
+// A selection may be empty because its clients hang, and its throughput is then 0.
+bool has_value(const Requests& requests, const Metric& metric) {
+  const bool is_part_of_throughput =
+      metric.statistic == RequestStatistic::throughput && !metric.selection().empty();
+  return is_part_of_throughput ? requests.throughput.ns > 0 : requests.count() > 0;
+}
+
 }  // namespace
+
+std::string Metric::selection() const {
+  const std::size_t brace = figure().size();
+  return brace == name.size() ? "" : name.substr(brace + 1, name.size() - brace - 2);
+}
+
+Metric Metric::of_successes() const {
+  std::vector<std::string> tags = parts_between(',', selection());
+  std::erase_if(tags, [](const std::string& tag) { return tag.find("outcome") < tag.find(':'); });
+  tags.emplace_back("outcome:ok");
+  Metric narrower = *this;
+  narrower.name = std::string(figure()) + "{" + joined(tags, ",") + "}";
+  return narrower;
+}
 
 Metric metric_from(const MetricInfo& info, RequestStatistic statistic) {
   return {std::string(info.name), info.unit,  info.higher_is_better, statistic,
@@ -60,38 +99,47 @@ std::uint64_t Throughput::milli() const {
   return ns == 0 ? 0 : static_cast<std::uint64_t>(static_cast<Wide>(ok) * 1'000'000'000'000 / ns);
 }
 
+Histogram Requests::ranked() const {
+  Histogram all = answered;
+  all.record_failures(failed);
+  return all;
+}
+
 void Requests::add(const Requests& other) {
   answered.add(other.answered);
-  failed.add(other.failed);
+  failed += other.failed;
   throughput.ok += other.throughput.ok;
   throughput.ns += other.throughput.ns;
 }
 
 MetricValue Requests::value(const Metric& metric) const {
-  if (count() == 0) return no_requests();
+  if (!has_value(*this, metric)) return no_requests(metric);
   switch (metric.statistic) {
     case RequestStatistic::failed:
       // The share rounds up, so that one failure among millions still breaks "failed<=0".
-      return MetricValue::exact((failed.count() * scale_of(MetricUnit::share) + count() - 1) /
-                                count());
+      return MetricValue::exact((failed * scale_of(MetricUnit::share) + count() - 1) / count());
     case RequestStatistic::throughput:
       return MetricValue::exact(throughput.milli() * 1000);
     case RequestStatistic::mean:
-      return MetricValue::exact(
-          static_cast<std::uint64_t>((answered.sum() + failed.sum()) / count()));
+      return MetricValue::exact(answered.count() > 0 ? answered.mean() : Duration::max());
     case RequestStatistic::max:
-      return MetricValue::exact(std::max(answered.max(), failed.max()));
+      return MetricValue::exact(failed == 0 ? answered.max() : Duration::max());
     case RequestStatistic::percentile:
     case RequestStatistic::none:
       break;
   }
   SIM_ASSERT(metric.is_pooled(), "the metric is one of the requests");
-  return MetricValue::exact(
-      all_requests(answered, failed).quantile(percentile_of(metric.name).value()));
+  return MetricValue::exact(ranked().quantile(percentile_of(metric.figure()).value()));
+}
+
+const Requests& RunMetrics::requests_of(const Metric& metric) const {
+  if (metric.selection().empty()) return requests;
+  const auto found = selected.find(metric.selection());
+  return found == selected.end() ? no_requests_selected : found->second;
 }
 
 MetricValue RunMetrics::value(const Metric& metric) const {
-  return metric.is_pooled() ? requests.value(metric) : others.of(metric.name);
+  return metric.is_pooled() ? requests_of(metric).value(metric) : others.of(metric.name);
 }
 
 std::optional<Quotient> RunMetrics::part(const Metric& metric) const {
@@ -100,13 +148,13 @@ std::optional<Quotient> RunMetrics::part(const Metric& metric) const {
     return own.is_observed() ? std::optional(Quotient{own.value, 1}) : std::nullopt;
   }
   const Wide scale = scale_of(metric.unit);
-  const auto& [answered, failed, throughput] = requests;
-  if (requests.count() == 0) return std::nullopt;
+  const auto& [answered, failed, throughput] = requests_of(metric);
+  if (!has_value(requests_of(metric), metric)) return std::nullopt;
   switch (metric.statistic) {
     case RequestStatistic::failed:
-      return Quotient{scale * failed.count(), requests.count()};
+      return Quotient{scale * failed, answered.count() + failed};
     case RequestStatistic::mean:
-      return Quotient{answered.sum() + failed.sum(), requests.count()};
+      return Quotient{answered.sum(), answered.count()};
     case RequestStatistic::throughput:
       return Quotient{scale * throughput.ok * 1'000'000'000, throughput.ns};
     default:
@@ -118,8 +166,12 @@ void MetricTotals::add(std::span<const Metric> metrics, const RunMetrics& run,
                        std::uint64_t place) {
   requests.add(run.requests);
   keep_least(spared_leader_group_size, run.spared_leader_group_size);
-  runs.add_latencies(place, run.requests.answered);
-  runs.add_latencies(place, run.requests.failed);
+  runs.add_latencies(place, run.requests.ranked());
+  for (const auto& [selection, some] : run.selected) {
+    SelectedTotals& totals = place_of(selected, selection);
+    totals.requests.add(some);
+    totals.latencies.add_latencies(place, some.ranked());
+  }
   for (std::size_t i = 0; i < metrics.size(); ++i) {
     if (const std::optional<Quotient> part = run.part(metrics[i])) runs.add_value(place, i, *part);
     if (!metrics[i].is_pooled() && run.value(metrics[i]).kind == MetricValue::Kind::at_least)
@@ -130,15 +182,27 @@ void MetricTotals::add(std::span<const Metric> metrics, const RunMetrics& run,
 void MetricTotals::add(const MetricTotals& other) {
   requests.add(other.requests);
   runs.add(other.runs);
+  for (const SelectedTotals& each : other.selected) {
+    SelectedTotals& totals = place_of(selected, each.selection);
+    totals.requests.add(each.requests);
+    totals.latencies.add(each.latencies);
+  }
   for (std::size_t i = 0; i < other.limited_runs.size(); ++i)
     add_at(limited_runs, i, other.limited_runs[i]);
   keep_least(spared_leader_group_size, other.spared_leader_group_size);
 }
 
+const Requests& MetricTotals::requests_of(const Metric& metric) const {
+  if (metric.selection().empty()) return requests;
+  const SelectedTotals* totals = totals_of(selected, metric);
+  return totals == nullptr ? no_requests_selected : totals->requests;
+}
+
 std::optional<std::uint64_t> MetricTotals::value(std::span<const Metric> metrics,
                                                  std::size_t index) const {
   if (runs.runs(index) == 0) return std::nullopt;
-  if (metrics[index].is_pooled()) return requests.value(metrics[index]).number();
+  if (metrics[index].is_pooled()) return requests_of(metrics[index]).value(metrics[index]).number();
+  if (has_failed_run(metrics[index], runs.parts(index))) return failed_latency;
   Wide total = 0;
   for (const Quotient& part : runs.parts(index)) total += part.total;
   return static_cast<std::uint64_t>(total / runs.runs(index));
@@ -152,7 +216,11 @@ MetricEstimate MetricTotals::estimate(std::span<const Metric> metrics, std::size
   e.runs = runs.runs(index);
   if (e.runs == 0) return e;
   const Metric& metric = metrics[index];
-  if (metric.is_pooled()) e.value = WideSigned{requests.value(metric).value} << fine_bits;
+  if (has_failed_run(metric, parts)) return {e.runs, WideSigned{failed_latency} << fine_bits};
+  const Requests& own = requests_of(metric);
+  if (metric.is_pooled()) e.value = WideSigned{own.value(metric).value} << fine_bits;
+  if (metric.is_latency() && is_failed_latency(metric.unit, e.value, 1 << fine_bits))
+    e.of_successes = own.successes().value(metric).number();
   e.limited_runs = index < limited_runs.size() ? limited_runs[index] : 0;
   e.lacks_lost_leader =
       !metric.is_heavy_tailed &&
@@ -161,8 +229,12 @@ MetricEstimate MetricTotals::estimate(std::span<const Metric> metrics, std::size
     e.low = e.high = std::nullopt;
     return e;
   }
-  if (const std::optional<Ratio> share = percentile_of(metric.name); share && metric.is_pooled())
-    runs.bound_percentile(all_requests(requests.answered, requests.failed), *share, confidence, e);
+  if (const std::optional<Ratio> share = percentile_of(metric.figure());
+      share && metric.is_pooled()) {
+    const SelectedTotals* totals = totals_of(selected, metric);
+    (totals == nullptr ? runs : totals->latencies)
+        .bound_percentile(own.ranked(), *share, confidence, e);
+  }
   // A few shares can exceed 100 %, such as that of the replicas that moved.
   const auto is_within_whole = [&](const Quotient& part) {
     return part.total <= Wide{part.weight} * scale_of(MetricUnit::share);
@@ -175,7 +247,9 @@ MetricEstimate MetricTotals::estimate(std::span<const Metric> metrics, std::size
   return e;
 }
 
-MetricValue no_requests() {
+MetricValue no_requests(const Metric& metric) {
+  if (!metric.selection().empty())
+    return MetricValue{}.because("no_requests", "its selection has no request");
   return MetricValue{}.because("no_requests", "no request has ended",
                                "add a workload, or let it run for longer");
 }
@@ -192,11 +266,13 @@ std::size_t index_of(std::span<const Metric> metrics, std::string_view name) {
 }
 
 std::string metric_decimal(MetricUnit unit, WideSigned total, std::uint64_t divisor) {
+  if (is_failed_latency(unit, total, divisor)) return "null";
   return quotient_text(total, WideSigned{divisor} * scale_of(unit),
                        unit == MetricUnit::duration ? 0 : MetricValue::most / 100);
 }
 
 std::string metric_words(MetricUnit unit, WideSigned total, std::uint64_t divisor) {
+  if (is_failed_latency(unit, total, divisor)) return "failed";
   const WideSigned one = WideSigned{divisor} * scale_of(unit);
   if (unit == MetricUnit::share) {
     // Rounding up to 100 % would hide the few that are missing.

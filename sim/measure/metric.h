@@ -2,6 +2,7 @@
 // same metrics: sim/scenario/metrics.h lists them, and sim/run/metrics/ measures them.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,9 +17,18 @@ namespace ballast {
 // metric is that of all their requests together. Any other is the mean of the runs that have it.
 BALLAST_ENUM(RequestStatistic, none, failed, mean, percentile, max, throughput);
 
+// A failed request has no duration, and ranks above every success. So a latency that lands on one
+// has this value, which reads "failed" and misses every bound.
+inline constexpr std::uint64_t failed_latency = MetricValue::most;
+// `total / divisor` is on the scale of MetricValue::value. It may be a difference of latencies.
+constexpr bool is_failed_latency(MetricUnit unit, WideSigned total, std::uint64_t divisor = 1) {
+  return unit == MetricUnit::duration &&
+         (total < 0 ? -total : total) / divisor >= WideSigned{failed_latency};
+}
+
 // Holds what a command must know of a metric. See MetricInfo for most members.
 struct Metric {
-  std::string name;
+  std::string name;  // It may end in a selection of requests; see sim/scenario/selection.h.
   MetricUnit unit = MetricUnit::count;
   bool higher_is_better = false;
   RequestStatistic statistic = RequestStatistic::none;
@@ -30,6 +40,11 @@ struct Metric {
 
   // Names a column or a JSON key: "p99_ns", "lost_writes".
   std::string key() const { return unit == MetricUnit::duration ? name + "_ns" : name; }
+  // For "p99{operation:write}", these return "p99" and "operation:write".
+  std::string_view figure() const { return std::string_view(name).substr(0, name.find('{')); }
+  std::string selection() const;
+  // Returns the same metric for the successes among its requests.
+  Metric of_successes() const;
   bool is_pooled() const { return statistic != RequestStatistic::none; }
   bool is_share_of_failures() const { return statistic == RequestStatistic::failed; }
   bool is_latency() const { return is_pooled() && unit == MetricUnit::duration; }
@@ -70,10 +85,13 @@ struct Throughput {
 // The requests of a run, or of several runs together.
 struct Requests {
   Histogram answered;
-  Histogram failed;  // see latency.h
+  std::uint64_t failed = 0;
   Throughput throughput;
 
-  std::uint64_t count() const { return answered.count() + failed.count(); }
+  std::uint64_t count() const { return answered.count() + failed; }
+  // Returns the latencies, with the failures above them.
+  Histogram ranked() const;
+  Requests successes() const { return {answered, 0, throughput}; }
   void add(const Requests& other);
   // Nothing is observed if there was no request. REQUIRES a pooled metric.
   MetricValue value(const Metric& metric) const;
@@ -89,10 +107,23 @@ struct RunMetrics {
   // If faults hit a group without regard to roles and happened to spare its leader, this is the
   // size of that group. Otherwise it is 0.
   std::uint32_t spared_leader_group_size = 0;
+  std::map<std::string, Requests> selected = {};  // The key is a Metric::selection().
 
+  const Requests& requests_of(const Metric& metric) const;
   MetricValue value(const Metric& metric) const;
   // The run's part of the metric's mean over several runs. That of an order statistic is empty.
   std::optional<Quotient> part(const Metric& metric) const;
+};
+
+// The requests that one selection has picked in several runs.
+struct SelectedTotals {
+  std::string selection;
+  Requests requests = {};
+  OverRuns latencies = {};
+
+  static constexpr auto fields = Fields{field("selection", &SelectedTotals::selection).needed(),
+                                        field("requests", &SelectedTotals::requests).needed(),
+                                        field("latencies", &SelectedTotals::latencies).needed()};
 };
 
 // Some metrics over several runs. Every call REQUIRES the same list of metrics.
@@ -102,7 +133,9 @@ struct MetricTotals {
   // Counts for each metric the runs that gave only a lower limit. Zeros at its end may be missing.
   std::vector<std::uint64_t> limited_runs;
   std::optional<std::uint32_t> spared_leader_group_size;  // The least of all runs; see RunMetrics.
+  std::vector<SelectedTotals> selected;
 
+  const Requests& requests_of(const Metric& metric) const;
   // `place` is that of the run's seed in the list of seeds.
   void add(std::span<const Metric> metrics, const RunMetrics& run, std::uint64_t place);
   void add(const MetricTotals& other);
@@ -116,11 +149,12 @@ struct MetricTotals {
       Fields{field("requests", &MetricTotals::requests).needed(),
              field("runs", &MetricTotals::runs).needed(),
              field("limited_runs", &MetricTotals::limited_runs),
-             field("spared_leader_among", &MetricTotals::spared_leader_group_size)};
+             field("spared_leader_among", &MetricTotals::spared_leader_group_size),
+             field("selected", &MetricTotals::selected)};
 };
 
 // Returns the value of a metric that needs requests, in a run without any.
-MetricValue no_requests();
+MetricValue no_requests(const Metric& metric = {});
 // Says why a value is not exact, and what to add to the scenario.
 std::string why_inexact(const MetricValue& value);
 
@@ -128,9 +162,9 @@ std::string why_inexact(const MetricValue& value);
 std::size_t index_of(std::span<const Metric> metrics, std::string_view name);
 
 // Both format `total / divisor`, where `total` is on the scale of MetricValue::value.
-// For files: nanoseconds, or up to six decimals.
+// For JSON: nanoseconds, up to six decimals, or null for a failed latency.
 std::string metric_decimal(MetricUnit unit, WideSigned total, std::uint64_t divisor = 1);
-// For people: at least three significant digits, and the unit.
+// For people: at least three significant digits and the unit, or "failed".
 std::string metric_words(MetricUnit unit, WideSigned total, std::uint64_t divisor = 1);
 
 }  // namespace ballast

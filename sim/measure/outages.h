@@ -58,6 +58,7 @@ class OutageTracker {
   Time down_since() const {
     return ongoing_ && !is_abandoned_ ? ongoing_->from + ongoing_->pause : Time::max();
   }
+  std::uint64_t open_requests() const { return open_; }
   // Both include the ongoing outage, and return nothing if there was none.
   std::optional<Outage> longest(Time now) const;
   std::optional<Outage> longest_after_first_success(Time now) const;

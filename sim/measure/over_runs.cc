@@ -144,7 +144,7 @@ std::vector<Quotient> OverRuns::shares_above(std::uint64_t nanoseconds) const {
 // its ends. If that share may be 1 % larger, then the true p95 may be the measured p96.
 void OverRuns::bound_percentile(const Histogram& all, Ratio share, Ratio confidence,
                                 MetricEstimate& estimate) const {
-  // Many requests may have the very latency of the percentile, such as the timeout. They count as
+  // Many requests may have the very latency of the percentile, as all failures have. They count as
   // slower for the lower end, and as faster for the upper end.
   const auto [first, last] = Histogram::bucket_around(all.quantile(share));
   const std::vector<Quotient> slower = shares_above(last);

@@ -32,6 +32,7 @@ struct MetricEstimate {
   std::optional<WideSigned> high = {};
   bool lacks_lost_leader = false;  // There is no interval, because all runs may have been lucky.
   std::uint64_t limited_runs = 0;  // These runs gave only a lower limit, and so does the estimate.
+  std::optional<std::uint64_t> of_successes = {};  // This stands beside a latency that has failed.
 };
 
 // A part of a weighted mean, such as the latencies of a run and the number of its requests. `total`

@@ -77,8 +77,9 @@ void SteadyState::ended(std::uint64_t number, bool ok, Duration latency) {
              "each operation ends once, after it has begun");
   ++cell.ended;
   ++ended_;
-  segments_[place / cells_per_segment].record(latency);
-  if (!ok) return;
+  Histogram& segment = segments_[place / cells_per_segment];
+  if (!ok) return segment.record_failures(1);
+  segment.record(latency);
   ++cell.ok;
   cell.sum += static_cast<std::uint64_t>(latency.ns);
 }
@@ -287,6 +288,7 @@ void SteadyState::add_quantiles(std::size_t first, std::size_t full,
 void SteadyState::add_quantile(LatencyStatistic metric, std::size_t begin, std::size_t end,
                                const Histogram& all, StatisticsReport& report) const {
   const Ratio share = share_of(metric);
+  if (all.quantile(share) == Duration::max()) return;
   const std::int64_t value = all.interpolated(share);
   std::vector<std::int64_t> of_segments;
   for (std::size_t i = begin; i < end; ++i) {
@@ -313,6 +315,7 @@ void SteadyState::add_quantile(LatencyStatistic metric, std::size_t begin, std::
       static_cast<std::uint64_t>(static_cast<Wide>(whole) * share.numerator / share.denominator);
   const std::uint64_t reach = e.half_width;
   if (reach >= at || reach >= whole - at) return;
+  if (all.quantile({at + reach, whole}) == Duration::max()) return;  // A failure has no duration.
   const std::int64_t up = all.interpolated({at + reach, whole}) - value;
   const std::int64_t down = value - all.interpolated({at - reach, whole});
   SIM_ASSERT(up + down >= 0, "a greater share has no smaller quantile");
@@ -342,7 +345,8 @@ void SteadyState::add_problems(bool settled, std::size_t batches, StatisticsRepo
   const auto add = [&](std::string sentence) { report.problems.push_back(std::move(sentence)); };
   if (batches < least_batches || !report.of(spec_.metric)) {
     add("too few operations for an interval: " + with_commas(report.measured) +
-        " were measured, after a warm-up of " + with_commas(report.cut));
+        " were measured, after a warm-up of " + with_commas(report.cut) +
+        (report.not_ok > 0 ? ", and " + with_commas(report.not_ok) + " failed" : ""));
     return;
   }
   if (!settled) {

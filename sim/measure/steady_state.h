@@ -67,8 +67,8 @@ class SteadyState {
 
   // Records the start of an operation while `others` are in flight.
   void began(Time at, std::uint64_t others);
-  // Records the end of an operation, numbered from 0 in start order. A failed operation counts in
-  // the quantiles with `latency` (see latency.h), but not in the means.
+  // Records the end of an operation, numbered from 0 in start order. A failed operation ranks above
+  // all others in the quantiles, and does not count in the means.
   void ended(std::uint64_t number, bool ok, Duration latency);
 
   // Whether the run can stop: max_requests operations have ended, or the interval was narrow enough

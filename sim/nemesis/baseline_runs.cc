@@ -296,6 +296,7 @@ void measure_restarts(const Scenario& scenario, const Profile& profile, Baseline
 
 Baseline measure_baseline(Scenario scenario, const Profile& profile) {
   Baseline baseline;
+  start_clients_at_once(scenario);
   if (!may_be_shortened(scenario) || !scenario.faults.empty() || scenario.workload->final_reads)
     return baseline;
   const bool may_draw_dense_runs =
@@ -321,7 +322,8 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
   baseline.median_latency = outcome.metrics.requests.answered.quantile({1, 2});
   baseline.first_answer_at = *recorder.first_answer_at;
   // A command may take the whole run, and faults must not wait for its end.
-  if (scenario.has_template()) baseline.first_answer_at = Time{} + scenario.workload->start;
+  if (scenario.has_template())
+    baseline.first_answer_at = Time{} + scenario.workload->earliest_start();
   baseline.rare_writes = recorder.rare_writes();
   baseline.record_kinds.assign(recorder.record_kinds.begin(), recorder.record_kinds.end());
   baseline.steady_record_kinds.assign(recorder.steady_record_kinds.begin(),
@@ -385,12 +387,17 @@ bool shrink_store(Scenario& scenario, const Baseline& baseline) {
     trial.check.drop_later_phases();
     trial.workload->start = times.first_answer_at - Time{};
     const Duration length = times.recovery_time + times.median_latency * trial_requests;
-    trial.duration = trial.workload->start + length;
+    trial.duration = trial.workload->earliest_start() + length;
     trial.workload->arrivals = Closed{.think = Distribution::constant(length / trial_requests)};
     if (!serves_clients(std::move(trial))) return false;
   }
   scenario = std::move(smaller);
   return true;
+}
+
+void start_clients_at_once(Scenario& scenario) {
+  if (scenario.workload && !scenario.workload->script && !scenario.is_pinned("workload.start"))
+    scenario.workload->start = scenario.workload->earliest_start();
 }
 
 bool may_be_shortened(const Scenario& scenario) {

@@ -88,6 +88,10 @@ class BaselineRuns {
 // whether it has done so.
 bool shrink_store(Scenario& scenario, const Baseline& baseline);
 
+// Random faults look for bugs, and judge no bound. So by default their clients also meet the first
+// election.
+void start_clients_at_once(Scenario& scenario);
+
 // Whether a sweep may cut the scenario's duration. That takes a workload without a timetable (a
 // script, a stop time, a rate curve, or replayed arrivals), whose later part would be
 // lost. The scenario must also not ask for statistics, quorum_liveness or stable_leader.

@@ -176,7 +176,7 @@ void add_faults_for_final_reads(Scenario& scenario, const Profile& profile, std:
     fault.action = std::move(action);
   };
   if (nodes.size() == 1 || WriteOnceOdds::restarts_all.happens(random.next())) {
-    add(Family::crash, reads.at - restart_time(scenario),
+    add(Family::crash, reads.at.value() - restart_time(scenario),
         Crash{.nodes = Selector::of(nodes),
               .keep_memory = scenario.groups[store].algorithm->forgets});
   }
@@ -277,7 +277,7 @@ void draw_dense_run(Scenario& scenario, const Profile& profile, const Baseline& 
                       baseline.min_store_nodes);
   if (!profile.vary_options.is_zero()) vary_options(scenario, random);
   DenseRunParams params{scenario.node_groups()[*baseline.store_group].nodes,
-                        Time{} + scenario.workload->start};
+                        Time{} + scenario.workload->earliest_start()};
   // A forced election makes one group ready at once, but not a system of several.
   if (DenseRunOdds::waits_for_first_answer.happens(random.next()) || has_connected_groups(scenario))
     params.start = baseline.first_answer_at;
@@ -308,12 +308,12 @@ std::vector<Fault> family_faults(const Scenario& scenario, const Profile& profil
                                  const Baseline& baseline) {
   NemesisContext context = nemesis_context_of(scenario, scenario.groups.front(), baseline);
   if (scenario.all_have(Ability::instant_start) || !scenario.workload ||
-      scenario.workload->start >= context.duration)
+      scenario.workload->earliest_start() >= context.duration)
     return draw_fault_schedule(profile, context, scenario.seed);
   Stream random = swarm_stream(scenario.seed, SwarmStream::server_startup);
   const bool is_early =
       StartupOdds::early_faults.happens(random.next()) && !scenario.has_template();
-  const Duration fault_offset = is_early ? Duration{} : scenario.workload->start;
+  const Duration fault_offset = is_early ? Duration{} : scenario.workload->earliest_start();
   context.duration -= fault_offset;
   std::vector<Fault> faults = draw_fault_schedule(profile, context, scenario.seed);
   for (Fault& fault : faults) fault.at += fault_offset;
@@ -335,14 +335,15 @@ std::vector<Fault> family_faults(const Scenario& scenario, const Profile& profil
 
 // Whether a run may take any time that its faults need, longer or shorter than the scenario says.
 bool has_free_length(const Scenario& scenario) {
-  return may_be_shortened(scenario) && scenario.faults.empty() && !scenario.workload->final_reads &&
-         !scenario.is_pinned("duration");
+  return may_be_shortened(scenario) && scenario.faults.empty() &&
+         !scenario.workload->has_final_reads_within_duration() && !scenario.is_pinned("duration");
 }
 
 // Without a baseline, the first election is taken to be over after a timeout.
 Time start_of_service(const Scenario& scenario, const Baseline& baseline) {
   if (baseline.events > 0) return baseline.first_answer_at;
-  const Duration workload_start = scenario.workload ? scenario.workload->start : Duration{};
+  const Duration workload_start =
+      scenario.workload ? scenario.workload->earliest_start() : Duration{};
   return Time{} + std::max(workload_start, inactivity_timeout_of(scenario));
 }
 
@@ -465,6 +466,7 @@ Scenario draw_run(Scenario scenario, const Profile& profile, const Baseline& bas
   Stream random = swarm_stream(seed, SwarmStream::run_kind);
   scenario.seed = seed;
   scenario.has_random_faults = true;
+  start_clients_at_once(scenario);
   scenario.has_fixed_keys |= scenario.check.linearizable && (profile.write_once_share.is_zero() ||
                                                              !pins_allow_fresh_keys(scenario) ||
                                                              !baseline.why_no_fresh_keys.empty());
@@ -482,7 +484,8 @@ Scenario draw_run(Scenario scenario, const Profile& profile, const Baseline& bas
   for (std::size_t i = own_faults; i < scenario.faults.size() && scenario.has_template(); ++i) {
     Fault& fault = scenario.faults[i];
     if (!fault.after)
-      fault.at = std::max(fault.at, Time{} + std::min(scenario.workload->start, scenario.duration));
+      fault.at = std::max(
+          fault.at, Time{} + std::min(scenario.workload->earliest_start(), scenario.duration));
   }
   spare_groups(scenario, own_faults, random);
   return scenario;

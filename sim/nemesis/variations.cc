@@ -191,7 +191,7 @@ void vary_clients(Scenario& scenario, Stream& random) {
 
 void shorten_run(Scenario& scenario, Stream& random) {
   const Duration margin = inactivity_timeout_of(scenario) * RunLengthLimits::margin_in_timeouts;
-  Time earliest_end = Time{} + scenario.workload->start + margin;
+  Time earliest_end = Time{} + scenario.workload->earliest_start() + margin;
   for (const Fault& fault : scenario.faults) {
     const Time begins = saturating_add(fault.at, fault.delay);
     const Duration longest_draw = fault.random_duration ? fault.random_duration->max() : Duration{};

@@ -28,7 +28,9 @@ std::size_t width_in_terminal(const ResultTable& table) {
 }
 
 ResultCell value_without_interval(const Metric& metric, const MetricEstimate& estimate) {
-  ResultCell cell = estimate_cell(metric.unit, {estimate.runs, estimate.value});
+  ResultCell cell = estimate_cell(
+      metric.unit,
+      {.runs = estimate.runs, .value = estimate.value, .of_successes = estimate.of_successes});
   cell.caveat.clear();
   return cell;
 }

@@ -51,6 +51,41 @@ ResultRow failure_label_cells(const FailureLabel& label) {
           {"text", label.text()}};
 }
 
+ResultCell latency_cell(const Requests& requests, std::string_view name) {
+  using enum RequestStatistic;
+  const Metric metric{.name = std::string(name),
+                      .unit = MetricUnit::duration,
+                      .statistic = name == "mean"  ? mean
+                                   : name == "max" ? max
+                                                   : percentile};
+  const std::optional<std::uint64_t> value = requests.value(metric).number();
+  if (!value || *value == failed_latency) return metric_cell(metric.unit, value);
+  return Duration{static_cast<std::int64_t>(*value)};
+}
+
+ResultTable phase_table(const std::vector<SelectedRequests>& phases) {
+  constexpr std::array names{"before", "during", "after"};
+  ResultTable table{"phases"};
+  for (std::size_t i = 0; i < phases.size(); ++i) {
+    const auto& [selection, requests] = phases[i];
+    if (requests.throughput.ns == 0) continue;
+    ResultRow& row = table.rows.emplace_back(ResultRow{
+        {"phase", "faults", names.at(i)},
+        {"from_ns", "from",
+         metric_cell(MetricUnit::duration, static_cast<std::uint64_t>(selection.span.from.ns))},
+        {"requests", "requests", requests.count()},
+        {"failed", "failed", share_cell(requests.failed, requests.count())}});
+    for (const std::string name : {"p50", "p99"}) {
+      ResultCell all = latency_cell(requests, name), ok = latency_cell(requests.successes(), name);
+      if (all.json == "null" && ok.json != "null") all.text += formatted(" (ok: {})", ok.text);
+      row.insert(row.end(), {{name + "_ns", name, all}, {name + "{outcome:ok}_ns", ok}});
+    }
+    row.emplace_back("throughput", "ok/s",
+                     metric_cell(MetricUnit::number, requests.throughput.milli() * 1000));
+  }
+  return table;
+}
+
 ResultTable failure_table(const std::vector<FailureRow>& rows, const NodeNames& names) {
   ResultTable table{"failures"};
   const std::uint64_t total = total_of(rows);

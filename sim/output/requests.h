@@ -6,10 +6,16 @@
 #include <string>
 #include <vector>
 
+#include "sim/explain/slow_requests.h"
 #include "sim/output/result.h"
-#include "sim/run/metrics/slow_requests.h"
+#include "sim/scenario/selection.h"
 
 namespace ballast {
+
+// Returns a latency of the requests, such as "p90", "mean" or "max".
+ResultCell latency_cell(const Requests& requests, std::string_view name);
+// Takes ServiceReport::phases, and has a row for each phase that has requests.
+ResultTable phase_table(const std::vector<SelectedRequests>& phases);
 
 // Returns the cells that files have for a label: reason, place, peer, setting and text.
 ResultRow failure_label_cells(const FailureLabel& label);

@@ -21,14 +21,21 @@ std::string one_level_deeper(std::string_view json) {
 std::string interval_text(const std::string& value, std::string low, std::string high) {
   const auto has_unit_of_value = [&](const std::string& end) {
     const std::size_t space = end.find(' ');
-    return space == std::string::npos || end.starts_with("0 ") ||
-           value.ends_with(end.substr(space));
+    if (space == std::string::npos) return end != "failed";
+    return end.starts_with("0 ") || value.ends_with(end.substr(space));
   };
   if (has_unit_of_value(low) && has_unit_of_value(high)) {
     low = low.substr(0, low.find(' '));
     high = high.substr(0, high.find(' '));
   }
   return formatted("[{}, {}]", low, high);
+}
+
+ResultCell quotient_cell(MetricUnit unit, WideSigned total, std::uint64_t divisor) {
+  ResultCell cell =
+      number_cell(metric_decimal(unit, total, divisor), metric_words(unit, total, divisor));
+  if (is_failed_latency(unit, total, divisor)) cell.csv = cell.text;
+  return cell;
 }
 
 }  // namespace
@@ -60,27 +67,35 @@ ResultCell share_cell(std::uint64_t part, std::uint64_t whole) {
 }
 
 ResultCell metric_cell(MetricUnit unit, std::optional<std::uint64_t> value) {
-  return value ? number_cell(metric_decimal(unit, *value), metric_words(unit, *value))
-               : ResultCell();
+  return value ? quotient_cell(unit, *value, 1) : ResultCell();
 }
 
 ResultCell estimate_cell(MetricUnit unit, const MetricEstimate& estimate) {
   const auto part = [&](std::optional<WideSigned> fine) {
     if (estimate.runs == 0 || !fine) return ResultCell();
-    return number_cell(metric_decimal(unit, *fine, 1 << fine_bits),
-                       metric_words(unit, *fine, 1 << fine_bits));
+    return quotient_cell(unit, *fine, 1 << fine_bits);
+  };
+  const auto is_failed = [&](WideSigned fine) {
+    return is_failed_latency(unit, fine, 1 << fine_bits);
   };
   ResultCell cell = part(estimate.value);
   const ResultCell low = part(estimate.low), high = part(estimate.high);
   std::optional<WideSigned> half_width;
-  if (estimate.low && estimate.high)
+  if (estimate.low && estimate.high && !is_failed(*estimate.high))
     half_width = std::max(estimate.value - *estimate.low, *estimate.high - estimate.value);
   ResultRow members{{"unit", name_of(unit)}, {"runs", estimate.runs},
                     {"value", cell},         {"low", low},
                     {"high", high},          {"half_width", part(half_width)}};
   if (estimate.limited_runs > 0) members.push_back({"limited_runs", estimate.limited_runs});
+  const bool has_failed = estimate.runs > 0 && is_failed(estimate.value);
+  const ResultCell of_successes = metric_cell(unit, estimate.of_successes);
+  if (has_failed) members.insert(members.end(), {{"failed", true}, {"of_successes", of_successes}});
   cell.json = object_cell(members).json;
   cell.interval = low.csv + "," + high.csv;
+  if (has_failed) {
+    if (estimate.of_successes) cell.text += formatted(" (ok: {})", of_successes.text);
+    return cell;
+  }
   if (estimate.runs > 1 && estimate.runs < min_runs_for_interval)
     cell.caveat = formatted("an interval needs {} runs that have a value; give more --seeds",
                             min_runs_for_interval);

@@ -50,6 +50,8 @@ ResultCell share_cell(std::uint64_t part, std::uint64_t whole);
 ResultCell metric_cell(MetricUnit unit, std::optional<std::uint64_t> value);
 // People read "1.52 s [1.49, 1.58]", and JSON has {"unit", "runs", "value", "low", "high",
 // "half_width"}. The last is the distance to the farther end. An end that is not known is null.
+// A latency that has failed reads "failed (ok: 12 ms)". Its "value" is null, and JSON adds "failed"
+// and "of_successes".
 ResultCell estimate_cell(MetricUnit unit, const MetricEstimate& estimate);
 // These three are for JSON only: an object, a list of objects, and any JSON text.
 ResultCell object_cell(const ResultRow& row);

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "sim/base/text.h"
-#include "sim/run/faults.h"
+#include "sim/fault/following.h"
 
 namespace ballast {
 namespace {

@@ -34,7 +34,7 @@ struct Stop {
 // may throw Cancelled to end the run. Otherwise the debugger then gets the node that `look` has
 // returned: a program at once, and C++ at its next handler. A node that is down is handed over at
 // its next boot.
-class Stopper final : public Recorder, public RunProgress {
+class Stopper final : public Recorder {
  public:
   using Look = std::function<NodeId(const Stop&, const World&)>;
   // `debugger` may be null.

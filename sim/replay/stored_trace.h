@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "sim/base/value.h"
+#include "sim/output/record/trace_level.h"
 #include "sim/output/record/trace_record.h"
-#include "sim/run/trace_level.h"
 
 namespace ballast {
 

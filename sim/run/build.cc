@@ -7,6 +7,7 @@
 #include "sim/load/client.h"
 #include "sim/load/dialect.h"
 #include "sim/protocol/host/sidecar.h"
+#include "sim/run/readiness.h"
 #include "sim/run/run.h"
 #include "sim/scenario/network.h"
 #include "sim/scenario/programs.h"
@@ -94,7 +95,7 @@ void add_servers(const Scenario& scenario, const JobSource* jobs, World& world) 
 }
 
 void add_clients(const Scenario& scenario, const std::vector<Group>& groups, const JobSource* jobs,
-                 World& world) {
+                 Duration start, World& world) {
   if (scenario.client_count() == 0) return;
   const auto target = std::find_if(groups.begin(), groups.end(), [&](const Group& group) {
     return group.name == scenario.workload->target;
@@ -108,6 +109,8 @@ void add_clients(const Scenario& scenario, const std::vector<Group>& groups, con
     settings.is_client = true;
     ClientSettings client{*scenario.workload, scenario.seed, i, target->nodes,
                           scenario.server_count()};
+    client.workload.start = start;
+    client.workload.final_reads = scenario.final_reads();
     client.service_times = service_times;
     client.has_interchangeable_servers = has_interchangeable_servers(scenario);
     client.switches_server_on_error = target_traits.reports_errors_without_redirect;
@@ -160,13 +163,17 @@ MessageOverrides message_overrides_of(const NetworkSpec& spec) {
 }  // namespace
 
 World build_world(const Scenario& scenario) {
+  return build_world(scenario, start_of_workload(scenario));
+}
+
+World build_world(const Scenario& scenario, Duration workload_start) {
   World world(scenario.seed, scenario.ties);
   const std::vector<Group> groups = scenario.node_groups();
   const std::unique_ptr<JobSource> jobs = scenario.workload && scenario.workload->jobs
                                               ? scenario.workload->jobs->source(scenario.seed)
                                               : nullptr;
   add_servers(scenario, jobs.get(), world);
-  add_clients(scenario, groups, jobs.get(), world);
+  add_clients(scenario, groups, jobs.get(), workload_start, world);
   set_members(scenario, groups, world);
   world.set_network(network_of(scenario, scenario.network, groups));
   if (scenario.network.uses(Transport::tcp))

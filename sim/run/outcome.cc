@@ -12,6 +12,8 @@ std::optional<Time> ServerActivity::leader_since() const {
 
 Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome) {
   Scenario happened = scenario;
+  if (happened.workload && !happened.workload->script)
+    happened.workload->start = outcome.workload_start - Time{};
   happened.faults.clear();
   for (const FaultRecord& each : outcome.faults) {
     if (each.fired) happened.faults.push_back(each.fault);

@@ -30,10 +30,19 @@ struct CheckTally {
 // Returns a check's reason as one of the whole run, which must say which check it comes from.
 Note reason_of_check(std::string_view check, const Note& why);
 
+// An update whose second execution would explain a history that is not linearizable.
+struct SuspectedDuplicate {
+  RequestId request;
+  std::vector<EventId> arrivals;  // These are the events of its first two.
+  Sentence sentence;              // This tells the violation, should the suspicion be right.
+  std::string why_repeated;       // This sentence names the setting that has repeated the request.
+};
+
 // What the story of a violation needs beside the violation itself.
 struct ViolationEvidence {
   std::optional<StallEvidence> stall = {};  // This is set if the violation is a stall.
   std::string explanation = {};             // Proves why the history is not linearizable, if so.
+  std::optional<SuspectedDuplicate> suspect = {};
   // If the violation is the duplicate execution of a request, these hold the events of its two
   // arrivals, and a sentence that names the setting which repeated it.
   std::vector<EventId> duplicate_arrivals = {};

@@ -3,20 +3,16 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/base/assert.h"
 #include "sim/base/cancellation.h"
 #include "sim/base/text.h"
-#include "sim/run/findings/deciding_defaults.h"
-#include "sim/run/findings/elections.h"
-#include "sim/run/findings/operator_commands.h"
-#include "sim/run/findings/outage_causes.h"
-#include "sim/run/findings/outages.h"
-#include "sim/run/findings/planned_restarts.h"
-#include "sim/run/findings/program_notes.h"
-#include "sim/run/liveness/liveness.h"
+#include "sim/run/explainer.h"
+#include "sim/run/idle_faults.h"
 #include "sim/run/metrics/absent_clients.h"
 #include "sim/run/metrics/measurement.h"
+#include "sim/run/operator_commands.h"
+#include "sim/run/planned_restarts.h"
 #include "sim/run/prefix.h"
+#include "sim/run/program_notes.h"
 #include "sim/run/run_check.h"
 #include "sim/run/safety/request_deduplicator.h"
 #include "sim/run/sampler.h"
@@ -66,19 +62,23 @@ class Runner final : public RunExtension {
         demands_(demands),
         options_(options),
         simulation_(scenario, demands, options),
-        sampler_(view(), observer_),
+        sampler_(view(), measurement_.tier_meter()),
         cutoff_time_(scenario.until ? Time{} + *scenario.until : Time::max()),
         reseed_event_(options.reseed ? options.reseed->after_event : never) {
-    for (OperationListener* metric : measurement_.listeners()) observer_.listen(*metric);
-    if (deciding_defaults_.is_wanted()) observer_.listen(deciding_defaults_);
-    if (operator_commands_.is_wanted()) observer_.listen(operator_commands_);
     if (demands.checks) checks_ = make_run_checks(view());
     for (const auto& check : checks_) {
       if (check->watches() != RunCheck::Watch::nothing) per_event_checks_.push_back(check.get());
-      if (auto* listener = dynamic_cast<OperationListener*>(check.get()))
-        observer_.listen(*listener);
-      if (auto* listener = dynamic_cast<EventListener*>(check.get())) observer_.listen(*listener);
+      if (auto* listener = dynamic_cast<RunListener*>(check.get())) observer_.listen(*listener);
     }
+    observer_.listen(program_logs_);
+    if (options.is_recorded()) observer_.listen(sampler_);
+    if (operator_commands_.is_wanted()) observer_.listen(operator_commands_);
+    if (idle_faults_.is_wanted()) duration_listeners_.push_back(&idle_faults_);
+    for (const auto& explainer : explainers_) {
+      if (auto* listener = dynamic_cast<RunListener*>(explainer.get()))
+        duration_listeners_.push_back(listener);
+    }
+    for (RunListener* listener : duration_listeners_) observer_.listen(*listener);
   }
 
   RunOutcome run() {
@@ -110,7 +110,6 @@ class Runner final : public RunExtension {
 
   World& take_over() override {
     injector_.freeze();
-    observer_.metrics().stop_statistics();
     return world_;
   }
 
@@ -124,10 +123,7 @@ class Runner final : public RunExtension {
   // is_message_storm() judges windows of this many events, so a shorter burst is never a storm.
   static constexpr std::uint64_t storm_window_events = 1 << 20;
 
-  RunView view() const {
-    return {scenario_, demands_,  options_,  status_,
-            world_,    injector_, observer_, simulation_.driver.get()};
-  }
+  RunView view() const { return {scenario_, demands_, options_, status_, simulation_}; }
 
   // The observer gets the violations, so that the other checks and the metrics know of them.
   void take_report_of(RunCheck& check) {
@@ -153,14 +149,15 @@ class Runner final : public RunExtension {
     return true;
   } catch (const Cancelled&) {
     if (!options_.keeps_partial_result) throw;
-    if (!std::exchange(status_.is_interrupted, true)) note_interruption();
-    status_.is_stopped = status_.is_cut_short = true;
+    if (!std::exchange(status_.is_interrupted, true)) cut_short(interruption());
     return false;
   }
 
-  void note_interruption() {
-    report_.cannot_judge_run(
-        Note("interrupted", "interrupted at " + to_text(world_.now())).with("at", world_.now()));
+  Note interruption() const { return {"interrupted", "interrupted at " + to_text(world_.now())}; }
+
+  void cut_short(Note why) {
+    report_.cannot_judge_run(why.with("at", world_.now()));
+    status_.is_stopped = status_.is_cut_short = true;
   }
 
   // Executes the scenario's duration. A sample comes before the faults and events of its instant.
@@ -210,11 +207,11 @@ class Runner final : public RunExtension {
     prefix_hasher_.hash_if_due(world_);
     if (options_.progress != nullptr) options_.progress->reached(world_.now(), events);
     for (const auto& check : checks_) {
-      if (!status_.is_stopped) check->judge_history_so_far(observer_.kept_history());
+      if (!status_.is_stopped) check->judge_history_so_far(observer_.history());
       take_news_of(*check);
     }
-    if (!status_.is_stopped) status_.is_stopped = status_.is_cut_short = over_budget(events);
-    SteadyState* statistics = observer_.metrics().steady_state();
+    if (auto why = status_.is_stopped ? std::nullopt : spent_budget(events)) cut_short(*why);
+    SteadyState* statistics = measurement_.statistics();
     if (!status_.duration_ended_at && (events >= scenario_.budget.duration_events.value_or(never) ||
                                        (statistics != nullptr && statistics->enough())))
       status_.duration_ended_at = world_.now();
@@ -237,40 +234,26 @@ class Runner final : public RunExtension {
     reseed_event_ = never;
   }
 
-  // Returns whether the run must be cut short, and if so adds the reason to the report.
-  bool over_budget(std::uint64_t events) {
+  // Returns why the run must be cut short, if it must.
+  std::optional<Note> spent_budget(std::uint64_t events) {
+    const Time now = world_.now();
     // Sent messages count too, because each is a future event.
     if (std::max(events, world_.counters().sent) >= scenario_.budget.events) {
       const std::string busy = overloaded_resource(scenario_, world_);
-      report_.cannot_judge_run(
-          Note("event_budget_spent", formatted("the budget of {} events was spent at {}{}",
-                                               with_commas(scenario_.budget.events), world_.now(),
-                                               busy.empty() ? "" : ", while " + busy))
-              .with("at", world_.now()));
-      return true;
+      return Note("event_budget_spent", formatted("the budget of {} events was spent at {}{}",
+                                                  with_commas(scenario_.budget.events), now,
+                                                  busy.empty() ? "" : ", while " + busy));
     }
-    if (events >= storm_window_end_ && is_message_storm()) {
-      report_.cannot_judge_run(
-          Note("message_storm", formatted("a storm of messages that no timer or client drives went "
-                                          "on at {}; set budget.events to let it run",
-                                          world_.now()))
-              .with("at", world_.now()));
-      return true;
-    }
-    if (options_.stop != nullptr && *options_.stop) {
-      note_interruption();
-      return true;
-    }
+    if (events >= storm_window_end_ && is_message_storm())
+      return Note("message_storm",
+                  formatted("a storm of messages that no timer or client drives went "
+                            "on at {}; set budget.events to let it run",
+                            now));
+    if (options_.stop != nullptr && *options_.stop) return interruption();
     constexpr std::uint64_t bytes_per_megabyte = 1 << 20;
-    if (bytes_held(events) / bytes_per_megabyte >= scenario_.budget.megabytes) {
-      report_.cannot_judge_run(
-          Note("memory_budget_spent",
-               formatted("the budget of {} MB of memory was spent at {}",
-                         with_commas(scenario_.budget.megabytes), world_.now()))
-              .with("at", world_.now()));
-      return true;
-    }
-    return false;
+    if (bytes_held(events) / bytes_per_megabyte < scenario_.budget.megabytes) return {};
+    return Note("memory_budget_spent", formatted("the budget of {} MB of memory was spent at {}",
+                                                 with_commas(scenario_.budget.megabytes), now));
   }
 
   // Whether nodes seem to answer each other forever, which would spend the whole event budget. All
@@ -301,7 +284,9 @@ class Runner final : public RunExtension {
       constexpr std::uint64_t recount_events_per_node = 32;
       cached_bytes_ = world_.bytes_of_nodes() + observer_.bytes_held() +
                       observer_.history().kept_operations().size() * bytes_to_check_operation +
-                      injector_.history().size() * bytes_per_fault;
+                      injector_.history().size() * bytes_per_fault +
+                      simulation_.catch_ups.bytes_held();
+      for (const auto& check : checks_) cached_bytes_ += check->bytes_held();
       next_memory_estimate_event_ =
           events + min_recount_events + recount_events_per_node * world_.node_count();
     }
@@ -313,7 +298,7 @@ class Runner final : public RunExtension {
   void prefer_linearizability_violation() {
     Violations stall = std::exchange(observer_.violations(), {});
     for (const auto& check : checks_) {
-      const bool is_judged = run_phase([&] { check->judge_history(observer_.kept_history()); });
+      const bool is_judged = run_phase([&] { check->judge_history(observer_.history()); });
       take_report_of(*check);
       // Without the answer, nobody knows which of the two violations a replay would show.
       if (!is_judged) return report_.evidence.stall.reset();
@@ -326,14 +311,12 @@ class Runner final : public RunExtension {
   void end_duration() {
     std::erase_if(per_event_checks_,
                   [](RunCheck* each) { return each->watches() != RunCheck::Watch::all_phases; });
-    std::vector<TierReport> tiers;
-    if (auto meter = std::exchange(observer_.tier_meter(), {})) tiers = meter->finish(world_);
-    if (auto meter = std::exchange(observer_.slow_request_meter(), {}))
-      slowest_ = meter->finish(scenario_);
-    const auto measure = [&] { report_.add(measurement_.end_duration(tiers)); };
-    if (!run_phase(measure)) measure();  // A run that has stopped is measured without reruns.
-    outages_ = observe_outages(measurement_.measured_run());
-    report_.add(report_idle_faults(view()));
+    for (const RunListener* listener : duration_listeners_) observer_.stop_listening(listener);
+    sampler_.end_duration();
+    const auto measure = [&] { report_.add(measurement_.end_duration()); };
+    if (!run_phase(measure)) measure();  // A run that has stopped is measured without a copy.
+    for (const auto& explainer : explainers_) explainer->end_duration(measurement_.measured_run());
+    report_.add(idle_faults_.end_duration());
     if (!status_.is_stopped && !status_.duration_ended_at &&
         scenario_.length() < scenario_.duration)
       stop_at_cutoff();
@@ -342,7 +325,12 @@ class Runner final : public RunExtension {
     report_.add(report_fault_outside_model(view()));
     report_.add(planned_restarts_.end_duration());
     operator_commands_.end_duration();
+    // Asking for lost_writes must not add thousands of reads to the other figures.
+    if (scenario_.final_reads() && !scenario_.workload->has_final_reads_within_duration())
+      metered_ = read_meters();
   }
+
+  MetricValues read_meters() { return observer_.measure(world_.now(), world_.last_event()); }
 
   void run_later_phases() {
     for (const auto& check : checks_) {
@@ -358,7 +346,7 @@ class Runner final : public RunExtension {
       observer_.finish(world_.now(), world_.last_event(), status_.is_cut_short);
       for (const auto& check : checks_) {
         run_phase([&] {
-          check->judge_history(observer_.kept_history());
+          check->judge_history(observer_.history());
           check->finish();
         });
         take_report_of(*check);
@@ -366,95 +354,54 @@ class Runner final : public RunExtension {
     } else if (report_.evidence.stall) {
       prefer_linearizability_violation();
     }
-    SIM_ASSERT(observer_.metrics().is_consistent(world_.now()),
-               "time in the system is the sum of all sojourns");
     injector_.finish();
     return observer_.report();
   }
 
-  Report judge_commands() { return operator_commands_.end_run(); }
-
-  Report measure_later_phases() {
-    return measurement_.end_run(observer_.measure(world_.now(), world_.last_event()));
-  }
-
-  Report tell_of_leaders() { return report_leaders_and_meters(view()); }
-
-  Report remark_on_programs() {
-    const ProgramRemarks remarks = program_remarks(view());
-    Report report;
-    report.notes = program_notes(remarks.warnings, remarks.unused);
-    if (!remarks.unfinished_sdk_line.empty()) {
-      report.claims.push_back(
-          {ClaimKind::check, std::string(assertion_property), ClaimState::undecided,
-           Note("unfinished_sdk_line",
-                "a program has never ended a line of its SDK's output, which may hold a failed "
-                "assertion: " +
-                    remarks.unfinished_sdk_line)});
-    }
-    if (remarks.tallies.assertions.empty()) return report;
-    CheckTally& tally = report.checks.emplace_back(CheckTally{std::string(assertion_property)});
-    for (const AssertionTally& each : remarks.tallies.assertions)
-      tally.decided += each.passes + each.failures;
-    return report;
-  }
-
-  Report sum_up_checks() {
-    Report report;
-    for (const auto& check : checks_) {
-      check->sum_up();
-      report.add(check->take_report());
-    }
-    return report;
-  }
-
-  Report tell_of_clients() { return report_failing_clients(measurement_.measured_run()); }
-  Report tell_of_defaults() { return deciding_defaults_.report(); }
-  Report tell_of_tcp() { return report_tcp_backoff(view()); }
-  Report tell_of_faults() { return report_unmet_end_trigger(view()); }
-  Report tell_of_restarts() { return planned_restarts_.report(); }
-
-  Report explain_outages() {
-    Report report;
-    try {
-      if (options_.finds_outage_causes) find_outage_causes(view(), outages_.reports);
-    } catch (const Cancelled&) {
-      if (!options_.keeps_partial_result) throw;
-      report.notes.push_back(
-          {"causes_untested", "the reruns that look for the causes of outages were interrupted"});
-    }
-    report.add(report_outages(measurement_.measured_run(),
-                              measurement_.service_report().measured_until, measurement_.values(),
-                              outages_));
-    return report;
+  // A diagnosis is part of a violation's identity, so a run that is interrupted in one has none.
+  void explain(RunOutcome& outcome) {
+    const auto explain_all = [&] {
+      for (const auto& explainer : explainers_) explainer->end_run(outcome);
+    };
+    if (run_phase(explain_all) || !(outcome.evidence.stall || outcome.evidence.suspect)) return;
+    outcome.violations.clear();
+    outcome.evidence = {};
   }
 
   RunOutcome finish() {
     sampler_.finish();
     // The meters and the history are read first, because finish_checks() frees them.
-    for (const auto part :
-         {&Runner::judge_commands, &Runner::measure_later_phases, &Runner::tell_of_leaders,
-          &Runner::finish_checks, &Runner::remark_on_programs, &Runner::sum_up_checks,
-          &Runner::tell_of_clients, &Runner::tell_of_defaults, &Runner::tell_of_tcp,
-          &Runner::tell_of_faults, &Runner::tell_of_restarts})
-      report_.add((this->*part)());
-    if (options_.recorder != nullptr)
-      run_phase([&] { options_.recorder->end(world_, report_.evidence); });
-    // The findings on outages come first, because they concern the clients.
-    Report all = explain_outages();
-    all.evidence = std::move(report_.evidence);
-    all.add(std::move(report_));
+    report_.add(operator_commands_.end_run());
+    report_.add(measurement_.end_run(metered_ ? std::move(*metered_) : read_meters()));
+    if (options_.is_recorded())
+      report_.findings = observer_.checks().findings(world_.now(), scenario_.node_names());
+    report_.add(finish_checks());
+    ProgramRemarks programs = program_logs_.remarks();
+    report_.add(program_logs_.report(programs));
+    for (const auto& check : checks_) {
+      check->sum_up();
+      report_.add(check->take_report());
+    }
+    report_.add(report_unmet_end_trigger(view()));
+    report_.add(planned_restarts_.report());
+
     RunOutcome outcome = counts_of(view());
     operator_commands_.annotate(outcome.faults);
-    outcome.metrics = measurement_.run_metrics(std::move(all.metrics));
+    outcome.programs = std::move(programs);
+    outcome.violations = std::move(report_.violations);
+    outcome.evidence = std::move(report_.evidence);
+    outcome.metrics = measurement_.run_metrics(std::move(report_.metrics));
     outcome.service = measurement_.service_report();
-    outcome.service.slowest = std::move(slowest_);
-    outcome.outages = std::move(outages_);
-    outcome.prefixes = prefix_hasher_.take();
-    if (SteadyState* statistics = observer_.metrics().steady_state())
+    if (const SteadyState* statistics = measurement_.statistics())
       outcome.statistics = statistics->report();
+    outcome.idle_faults = idle_faults_.count();
+    outcome.prefixes = prefix_hasher_.take();
+    explain(outcome);
+    if (options_.recorder != nullptr)
+      run_phase([&] { options_.recorder->end(world_, outcome.evidence); });
+    outcome.cut_short = status_.is_cut_short;
     std::vector<MetricValue> values_of_bounds = measurement_.values_of_bounds(outcome.metrics);
-    return with_verdict(view(), std::move(outcome), std::move(all),
+    return with_verdict(view(), std::move(outcome), std::move(report_),
                         {std::move(values_of_bounds), why_bounds_are_open_});
   }
 
@@ -468,16 +415,19 @@ class Runner final : public RunExtension {
   RunObserver& observer_ = simulation_.observer;
   Report report_;  // This is the sum of what all parts have reported so far.
   Measurement measurement_{view(), report_.healing};
-  OutageFindings outages_;
-  SlowRequests slowest_;
+  std::optional<MetricValues> metered_;
   Sampler sampler_;
   PrefixHasher prefix_hasher_;
   std::vector<std::unique_ptr<RunCheck>> checks_;
   std::vector<RunCheck*> per_event_checks_;
   PlannedRestarts planned_restarts_{view()};
   OperatorCommands operator_commands_{view()};
-  DecidingDefaults deciding_defaults_{view()};
+  ProgramLogReader program_logs_{view()};
+  IdleFaults idle_faults_{view()};
   AbsentClients absent_clients_{view()};
+  std::vector<std::unique_ptr<Explainer>> explainers_ = make_explainers(view());
+  // These listen until the end of the duration.
+  std::vector<RunListener*> duration_listeners_ = measurement_.listeners();
   std::optional<Note> why_bounds_are_open_;  // See MeasuredBounds.
   // Scenario::until cuts the run short at this time. Without it, this is Time::max().
   const Time cutoff_time_;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,9 +19,9 @@
 #include "sim/protocol/checking/meter.h"
 #include "sim/protocol/host/program_report.h"
 #include "sim/protocol/host/program_tallies.h"
-#include "sim/run/findings/outage_report.h"
 #include "sim/run/metrics/service_report.h"
 #include "sim/run/report.h"
+#include "sim/run/run_listener.h"
 #include "sim/scenario/demands.h"
 #include "sim/scenario/scenario.h"
 
@@ -34,7 +35,7 @@ struct Sample {
   std::uint64_t ok = 0;
   std::uint64_t fail = 0;
   std::uint64_t info = 0;
-  // The latencies cover the operations that ended in the interval; see measure/latency.h.
+  // The latencies are those of the operations that succeeded in the interval.
   Duration p50;
   Duration p99;
   Duration max;
@@ -46,16 +47,15 @@ struct Sample {
   FailureCounts failures;      // They add up to `fail` and `info`.
 };
 
-// An observer that also receives the history and the samples. A recorder cannot affect the run.
-class Recorder : public Observer {
+// The caller's listener, which also receives the samples. A recorder cannot affect the run.
+class Recorder : public RunListener {
  public:
   virtual void begin(const Scenario& /*scenario*/, const World& /*world*/) {}
-  virtual void line(const HistoryLine& /*line*/) {}
   virtual void sample(const Sample& /*sample*/) {}
   // The run is over and judged, so a recorder may now use up its programs; see ProgramView.
   virtual void end(const World& /*world*/, const ViolationEvidence& /*evidence*/) {}
-  // Whether the run should measure ServiceReport::tiers and ServiceReport::slowest, which takes
-  // time and memory for each request.
+  // Whether the run should measure its tiers and its slowest requests, which takes time and
+  // memory for each request.
   virtual bool wants_tiers() const { return false; }
   // Whether somebody reads the findings of the run, and the latencies and failures in its samples.
   virtual bool wants_findings() const { return true; }
@@ -137,6 +137,8 @@ struct Expectation {
   std::vector<MetricValue> values;
 };
 
+struct Explanation;
+
 // Everything that a run has found. Each paragraph names the one place that fills it in.
 struct RunOutcome {
   // with_verdict() derives these from the reports of all parts.
@@ -147,14 +149,14 @@ struct RunOutcome {
   ViolationEvidence evidence;
   std::vector<Note> reasons;  // Each says why a claim is open.
   std::vector<Note> notes;    // These remarks do not affect the verdict.
-  // Tells the user what happened, such as elections and outages, in sentences without full stops.
-  // It is empty unless the run is recorded.
+  // The algorithms' narrators tell this of a recorded run, in sentences without full stops.
   std::vector<Note> findings;
   std::vector<CheckTally> checks;  // The safety checks come first, then the RunChecks.
   HealingReport healing;
   std::uint64_t fingerprint = 0;
 
   // counts_of() reads these from the world and its observer.
+  Time workload_start;
   Time ended;              // This lies after any phases that checks have added.
   bool cut_short = false;  // A budget, an interrupt or `until` has stopped the run.
   Counters counters;
@@ -168,11 +170,13 @@ struct RunOutcome {
   // duration with its eventual result.
   RunMetrics metrics;
   ServiceReport service;
-  // The runner takes this through the steps in findings/outages.h and outage_causes.h.
-  OutageFindings outages;
+  std::optional<StatisticsReport> statistics;  // This is set if the scenario asks for them.
 
-  // The runner collects these two itself. `statistics` is set if the scenario asks for them.
-  std::optional<StatisticsReport> statistics;
+  // The explainers of a recorded run fill this in; see sim/explain/explanation.h.
+  std::shared_ptr<Explanation> explanation;
+
+  // The runner collects these two itself.
+  std::uint64_t idle_faults = 0;  // Counts the scenario's faults during which no request was open.
   PrefixHashes prefixes;
 
   // This is the one answer to whether the run passes.
@@ -196,20 +200,13 @@ struct Reseed {
   std::uint64_t seed = 0;
 };
 
-// Hears how far a run has come: after its first step, and then every 256 events.
-class RunProgress {
- public:
-  virtual ~RunProgress() = default;
-  virtual void reached(Time now, std::uint64_t events) = 0;
-};
-
 // Says who watches a run, and how it differs from its scenario.
 struct RunOptions {
   Recorder* recorder = nullptr;
   // A recorder that has seen enough sets this flag. The run is then cut short within 256 events.
   const bool* stop = nullptr;
   std::optional<Reseed> reseed = {};
-  RunProgress* progress = nullptr;
+  RunListener* progress = nullptr;
   // Suppresses the duplicates of this request from this event on, to test whether they have caused
   // a violation. The history check then lets other requests take effect once for each delivery.
   std::optional<std::pair<RequestId, EventId>> request_to_deduplicate = {};
@@ -228,7 +225,8 @@ struct RunOptions {
 // half a run for evidence, unless it has asked for the partial result.
 RunOutcome run(const Scenario& scenario, const RunDemands& demands, const RunOptions& options = {});
 
-// Replaces the scenario's faults with the faults as they fired, with explicit times and nodes.
+// Replaces the scenario's faults with the faults as they fired, with explicit times and nodes. The
+// start of the workload becomes explicit too.
 Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome);
 
 // Removes Fault::after_event, which is valid only for one seed, schedule and program. Such a fault
@@ -238,5 +236,6 @@ Scenario without_event_numbers(Scenario scenario, Duration delay = 1_ns);
 
 // The world of a scenario, ready to boot: for tests and tools that drive it themselves.
 World build_world(const Scenario& scenario);
+World build_world(const Scenario& scenario, Duration workload_start);
 
 }  // namespace ballast

@@ -40,6 +40,14 @@ void RunCheck::doubt(ClaimState state, const Note& reason, bool optional) {
       {ClaimKind::check, std::string(property_), state, reason_of_check(property_, reason)});
 }
 
+bool RunCheck::run_until(Time end, RunExtension& extension) {
+  RunExtension::Result result = extension.step(end);
+  while (result == RunExtension::Result::executed) result = extension.step(end);
+  if (result == RunExtension::Result::stopped) return false;
+  extension.take_over().advance(end);
+  return true;
+}
+
 Time RunCheck::heal_everything(RunExtension& extension) {
   World& world = extension.take_over();
   for (const NodeId node : heal_without_killing(world)) {
@@ -84,7 +92,7 @@ RegisterRunCheck::RegisterRunCheck(const RunCheckInfo& info) {
 
 const RunCheckInfo* find_run_check(std::string_view name) {
   for (const RunCheckInfo& info : all_run_checks()) {
-    if (info.name == name) return &info;
+    if (info.name == name && !name.empty()) return &info;
   }
   return nullptr;
 }

@@ -28,7 +28,7 @@ class RunExtension {
     stopped  // The event has violated a property, or the run is cut short.
   };
   virtual Result step(Time limit) = 0;
-  // Stops the schedule of faults and the statistics, because the check is about to heal nodes and
+  // Stops the schedule of faults, because the check is about to heal nodes and
   // to change the load. Returns the world in which it does that.
   virtual World& take_over() = 0;
   // The checks of facts, among them the duties of the nodes.
@@ -41,8 +41,7 @@ class RunExtension {
 };
 
 // The runner calls the hooks in the order in which they are declared, and takes the check's report
-// after each. A check that also derives from OperationListener gets each line of the history, and
-// one that derives from EventListener each fact.
+// after each. A check that also derives from RunListener listens in all phases.
 class RunCheck {
  public:
   RunCheck(std::string_view property, const RunView& run) : run_(run), property_(property) {}
@@ -60,18 +59,21 @@ class RunCheck {
 
   // The runner calls this after every 256th event, in all phases. The check may free the part of
   // the history that it has finished judging.
-  virtual void judge_history_so_far(const KeptHistory& /*history*/) {}
+  virtual void judge_history_so_far(HistoryRecorder& /*history*/) {}
 
   // Runs a further phase after the duration. The runner skips this after a violation, or if the run
   // was cut short.
   virtual void extend(RunExtension& /*extension*/) {}
 
   // Judges the history of a run that has ended in a stall, or without a violation.
-  virtual void judge_history(const KeptHistory& /*history*/) {}
+  virtual void judge_history(HistoryRecorder& /*history*/) {}
   // Judges a run that has ended without a violation, even if it was cut short.
   virtual void finish() {}
   // Says how much the check has verified. It is called however the run has ended.
   virtual void sum_up() {}
+
+  // Estimates the memory that grows with the run; see World::bytes_held().
+  virtual std::uint64_t bytes_held() const { return 0; }
 
   // Returns what the check has found since the last call.
   Report take_report() { return std::exchange(report_, {}); }
@@ -98,6 +100,8 @@ class RunCheck {
   // The run's faults rule out what the check demands. That exempts the run only if they are random.
   void waive(const Note& reason) { doubt(ClaimState::exempt, reason); }
   void doubt(ClaimState state, const Note& reason, bool optional = false);
+  // Executes the events up to `end`, and moves the clock there. Returns false if the run stops.
+  bool run_until(Time end, RunExtension& extension);
   // Takes over the run, ends all faults and starts all nodes. Returns the time until which the
   // faults still show, as in a connection that is backing off. The run may have stopped meanwhile.
   Time heal_everything(RunExtension& extension);
@@ -120,7 +124,7 @@ class RunCheck {
 std::vector<std::unique_ptr<RunCheck>> make_run_checks(const RunView& run);
 
 struct RunCheckInfo {
-  std::string_view name;
+  std::string_view name;  // This is empty for a phase that judges nothing.
   std::string_view summary;
   int rank = 0;  // Checks run and are reported in the order of their ranks, lowest first.
   // This function returns null if the scenario does not ask for the check. A property that another

@@ -3,13 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/fault/following.h"
 #include "sim/kernel/stream.h"
-#include "sim/protocol/host/effects.h"
-#include "sim/run/faults.h"
 #include "sim/run/liveness/core.h"
-#include "sim/run/round_trip.h"
-#include "sim/scenario/stores.h"
-#include "sim/scenario/tiers.h"
 
 namespace ballast {
 namespace {
@@ -27,23 +23,9 @@ constexpr OccurrenceMask trigger_only_occurrences = mask_of(OccurrenceKind::fire
                                                     mask_of(OccurrenceKind::persisted) |
                                                     mask_of(OccurrenceKind::flushed);
 
-// Returns the minimum latency of a failed request: the client timeout. If a sweep has disabled that
-// timeout (Profile::waiting), a request counts only the time that it has waited.
-Duration min_failure_latency(const Scenario& scenario) {
-  constexpr Duration day = 86'400_s;  // A timeout of this length counts as disabled.
-  return scenario.client_count() > 0 && scenario.workload->timeout < day
-             ? scenario.workload->timeout
-             : Duration{};
-}
-
-// Whether the run must keep all client operations. The consistency check needs them, and so does
-// the metric lost_writes, if it has a bound or some data store promises no consistency.
+// The consistency check needs all client operations, and so does the metric lost_writes.
 bool needs_history(const Scenario& scenario) {
-  if (scenario.check.linearizable) return true;
-  if (!scenario.workload) return false;
-  const auto promises_nothing = [](const Store& store) { return store.promise.empty(); };
-  return needs_for_metrics(scenario, MetricNeeds::history) ||
-         std::ranges::any_of(stores_of(scenario), promises_nothing);
+  return scenario.check.linearizable || (scenario.workload && scenario.workload->final_reads);
 }
 
 std::vector<CheckInfo> wanted_checks(const Scenario& scenario, const RunDemands& demands) {
@@ -75,8 +57,8 @@ RunObserver::RunObserver(const Scenario& scenario, const RunDemands& demands,
       injector_(injector),
       checks_(scenario.node_groups(), scenario.groups.size(), wanted_checks(scenario, demands),
               wanted_meters(options)),
-      history_(demands.checks && needs_history(scenario), min_failure_latency(scenario)),
-      metrics_(scenario, history_, injector, options.is_recorded()),
+      history_(demands.checks && needs_history(scenario)),
+      metrics_(scenario, /*splits_at_faults=*/options.is_recorded()),
       client_group_(scenario.groups.size()),
       voters_(initial_voters(scenario)),
       watches_links_(scenario.check.while_faults_stand()),
@@ -85,25 +67,11 @@ RunObserver::RunObserver(const Scenario& scenario, const RunDemands& demands,
       settled_by_group_(voters_.size()),
       highest_slot_by_group_(voters_.size()) {
   checks_.follow_faults();
-  const bool records_tiers =
-      recorder_ != nullptr && recorder_->wants_tiers() && has_tiers(scenario);
-  if (scenario.workload && (records_tiers || needs_for_metrics(scenario, MetricNeeds::tiers)))
-    tier_meter_.emplace(scenario);
-  if (recorder_ != nullptr && recorder_->wants_tiers() && SlowRequestMeter::suits(scenario))
-    slow_request_meter_.emplace();
   group_of_.push_back(0);  // Nodes are numbered from 1.
-  for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
+  for (std::size_t g = 0; g < scenario.groups.size(); ++g)
     group_of_.insert(group_of_.end(), scenario.groups[g].count, g);
-    if (history_.keeps_operations() && scenario.groups[g].name == scenario.workload->target)
-      target_group_ = g;
-  }
   group_of_.insert(group_of_.end(), scenario.client_count(), client_group_);
   executed_by_node_.resize(group_of_.size());
-  for (const Voters& each : voters_) {
-    if (recorder_ != nullptr) earlier_voters_.emplace_back().emplace(Time{}, each);
-  }
-  const Duration usual_lag = round_trip(scenario);
-  for (const Voters& each : voters_) catch_ups_.emplace_back(each.members(), usual_lag);
 }
 
 RunObserver::RunObserver(const RunObserver& original, FaultInjector& injector)
@@ -111,12 +79,11 @@ RunObserver::RunObserver(const RunObserver& original, FaultInjector& injector)
       injector_(injector),
       checks_(scenario_.node_groups(), scenario_.groups.size(), /*wanted=*/{}),
       history_(original.history_.without_kept_operations()),
-      metrics_(original.metrics_, history_, injector),
+      metrics_(original.metrics_),
       group_of_(original.group_of_),
       client_group_(original.client_group_),
       voters_(original.voters_),
       leader_feed_(scenario_, group_of_, voters_, injector.leaders()),
-      catch_ups_(original.catch_ups_),
       settled_by_group_(original.settled_by_group_),
       highest_slot_by_group_(original.highest_slot_by_group_),
       executed_by_node_(original.executed_by_node_) {
@@ -125,28 +92,29 @@ RunObserver::RunObserver(const RunObserver& original, FaultInjector& injector)
   checks_.faults() = original.checks_.faults();
 }
 
-void RunObserver::ignore_catch_ups_after(Time end) {
-  for (CatchUpTracker& each : catch_ups_) each.ignore_after(end);
+void RunObserver::listen(RunListener& listener) {
+  const OccurrenceMask requests = listener.wants_requests() ? mask_of(OccurrenceKind::received) : 0;
+  subscriptions_.push_back({&listener, listener.wants() | requests, listener.wanted_facts()});
+  subscribed_occurrences_ |= subscriptions_.back().occurrences;
+  subscribed_facts_ |= subscriptions_.back().facts;
 }
 
-// No node lacks anything of an empty log. But a program that shows no entry may only be silent.
-bool RunObserver::has_caught_up(NodeId node, Time now) const {
-  const std::size_t group = group_of(node);
-  if (!catch_ups_[group].is_empty()) return catch_ups_[group].has_caught_up(node, now);
-  return group < scenario_.groups.size() && scenario_.groups[group].traits().replicates_log;
+void RunObserver::stop_listening(const RunListener* listener) {
+  std::erase_if(subscriptions_,
+                [&](const Subscription& each) { return each.listener == listener; });
 }
 
 OccurrenceMask RunObserver::wants() const {
   wants_messages_ = leaders().has_unaware_followers();
   injector_occurrences_ = injector_.occurrences();
-  const OccurrenceMask own =
+  OccurrenceMask all =
       mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed) |
       mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::assertion_failed) |
-      mask_of(OccurrenceKind::logged) | occurrences_wanted_by(checks_) | injector_occurrences_ |
+      occurrences_wanted_by(checks_) | injector_occurrences_ |
       (watches_links_ ? connectivity_occurrences : 0) |
       (wants_messages_ || names_receivers_ ? mask_of(OccurrenceKind::received) : 0);
-  return own | (recorder_ != nullptr ? recorder_->wants() : 0) |
-         (tier_meter_ ? TierMeter::wants : 0) | (slow_request_meter_ ? SlowRequestMeter::wants : 0);
+  for (const Subscription& each : subscriptions_) all |= each.listener->wants();
+  return all | (recorder_ != nullptr ? recorder_->wants() : 0);
 }
 
 // Queues the node, so that its state is compared with its reports after this event. Consecutive
@@ -164,7 +132,6 @@ OccurrenceMask RunObserver::wants() const {
   const std::size_t group = group_of_[seen.node.value];
   const FactKind& kind = seen.fact->kind();
   checks_.hear(group, heard);
-  for (EventListener* listener : event_listeners_) listener->on_event(heard);
   if (driver_ != nullptr) driver_->hear(heard);
   queue_for_verification(seen.node, group);
   if (injector_.facts().contains(kind)) injector_.hear(heard);
@@ -175,50 +142,37 @@ OccurrenceMask RunObserver::wants() const {
       record(
           history_.hear(heard, world.last_sender() == seen.node ? NodeId{} : world.last_sender()));
   } else if (seen.fact->is<Elected>()) {
-    if (group != client_group_ && voters_[group].note_election(seen.node))
-      see_new_voters(group, seen.at);
+    if (group != client_group_ && voters_[group].note_election(seen.node)) see_new_voters();
     leader_feed_.elected(seen.node, world);
   } else if (const auto* decided = seen.fact->get_if<Decided>()) {
     highest_slot_by_group_[group] = std::max(highest_slot_by_group_[group], decided->slot.value);
     settled_by_group_[group].decided(seen.node, decided->slot);
-    if (group == target_group_) decided_log_.decide(*decided);
-    if (catch_ups_[group].wants_decisions()) catch_ups_[group].hear(seen.node, *seen.fact, seen.at);
-    return;
   } else if (kind.executes_command) {
     highest_slot_by_group_[group] =
         std::max(highest_slot_by_group_[group], ++executed_by_node_[seen.node.value]);
-    if (group == target_group_) decided_log_.execute(kind.executed(*seen.fact));
   } else if (seen.fact->is<Routed>()) {
     ++routed_requests_;
   } else if (const auto* answer = seen.fact->get_if<CommandAnswered>()) {
-    const std::size_t commanded = group_of(answer->sent_to);
-    if (voters_[commanded].hear(*answer)) see_new_voters(commanded, seen.at);
+    if (voters_[group_of(answer->sent_to)].hear(*answer)) see_new_voters();
   } else if (membership_facts_.contains(kind) && voters_[group].hear(heard)) {
-    see_new_voters(group, seen.at);
+    see_new_voters();
   }
-  if (catch_up_facts_.contains(kind)) catch_ups_[group].hear(seen.node, *seen.fact, seen.at);
   if (snapshot_facts_.contains(kind)) hear_snapshot_fact(heard, group);
+  if (!subscribed_facts_.contains(kind)) return;
+  for (const Subscription& each : subscriptions_) {
+    if (each.facts.contains(kind)) each.listener->hear(heard);
+  }
 }
 
-[[gnu::noinline]] void RunObserver::see_new_voters(std::size_t group, Time at) {
+[[gnu::noinline]] void RunObserver::see_new_voters() {
   ++connectivity_changes_;
   leader_feed_.invalidate_reachability();
-  if (!earlier_voters_.empty()) earlier_voters_[group].insert_or_assign(at, voters_[group]);
-}
-
-const Voters& RunObserver::voters_at(std::size_t group, Time at) const {
-  if (earlier_voters_.empty()) return voters_[group];
-  return std::prev(earlier_voters_[group].upper_bound(at))->second;
 }
 
 [[gnu::noinline]] void RunObserver::hear_snapshot_fact(const StatedFact& snapshot,
                                                        std::size_t group) {
   const Fact& fact = *snapshot.fact;
-  if (const auto* chunk = fact.get_if<Downloaded>()) {
-    Download& download = downloads_[snapshot.node];
-    const bool is_same_download = download.bytes > 0 && chunk->bytes > download.bytes;
-    download = {is_same_download ? download.from : snapshot.at, snapshot.at,
-                chunk->bytes < chunk->size ? chunk->bytes : 0};
+  if (fact.is<Downloaded>()) {
     last_chunk_at_ = snapshot.at;
     return;
   }
@@ -233,8 +187,11 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   if (recorder_ != nullptr && (recorder_->wants() & mask_of(seen.what)) != 0)
     recorder_->see(seen, world);
   if (seen.what == OccurrenceKind::handled || seen.what == OccurrenceKind::impending) return;
-  if (tier_meter_) tier_meter_->see(seen, world);
-  if (slow_request_meter_) slow_request_meter_->see(seen, world);
+  if ((subscribed_occurrences_ & mask_of(seen.what)) != 0) {
+    for (const Subscription& each : subscriptions_) {
+      if ((each.occurrences & mask_of(seen.what)) != 0) each.listener->see(seen, world);
+    }
+  }
   if (seen.what == OccurrenceKind::stated) {
     hear(seen, world);
   } else if ((trigger_only_occurrences & mask_of(seen.what)) == 0 &&
@@ -251,7 +208,6 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   if ((fault_occurrences & mask_of(seen.what)) != 0) leader_feed_.invalidate_reachability();
   if (seen.what == OccurrenceKind::received) {
     injector_.leaders().received(seen.node, seen.peer, seen.cause, seen.at);
-    if (history_.keeps_operations()) deliveries_.see(seen, world);
     if (names_receivers_ && seen.payload.type == Pools::request_type) {
       const RequestId& request = payload_as<Request>(world.pools(), seen.payload)->id;
       if (seen.peer == request.client) history_.note_arrival(request, seen.node);
@@ -267,15 +223,8 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   } else if (seen.what == OccurrenceKind::booted) {
     injector_.booted(seen.node, seen.at);
     leader_feed_.booted(seen.node);
-    CatchUpTracker& catch_up = catch_ups_[group_of(seen.node)];
-    const Process& process = world.process(seen.node);
-    if (!process.remembers() || process.journal_size() == 0) catch_up.forget_log(seen.node);
-    catch_up.set_running(seen.node, true, seen.at);
-    if (const auto down = open_downtimes_.take(seen.node)) downtimes_[*down].to = seen.at;
     queue_for_verification(seen.node, group_of_[seen.node.value]);
     connectivity_changes_ += voters_[group_of_[seen.node.value]].forget(seen.node);
-  } else if (seen.what == OccurrenceKind::logged) {
-    record_log_line(seen);
   } else if (seen.what == OccurrenceKind::assertion_failed) {
     const BrokenRule& broken = *seen.broken_rule;
     checks_.violations().raise(
@@ -327,22 +276,16 @@ void RunObserver::verify_changed_nodes(const World& world) {
 
 void RunObserver::record(const HistoryLine& line) {
   if (recorder_ != nullptr) recorder_->line(line);
-  metrics_.record(line);
+  metrics_.record(line, injector_);
   injector_.leaders().set_client_outage_start(
-      std::min(metrics_.outages().down_since(), metrics_.outages(OutageOf::writes).down_since()));
-  for (OperationListener* listener : listeners_) listener->on_operation(line);
+      std::min(metrics_.all().down_since(), metrics_.writes().down_since()));
+  for (const Subscription& each : subscriptions_) each.listener->line(line);
 }
 
 void RunObserver::crashed(const Occurrence& seen) {
   injector_.crashed(seen.node, seen.at);
-  for (EventListener* listener : event_listeners_) listener->on_crash(seen.node);
   if (driver_ != nullptr) driver_->crashed(seen.node);
   executed_by_node_[seen.node.value] = 0;
-  catch_ups_[group_of(seen.node)].set_running(seen.node, false, seen.at);
-  if (history_.keeps_operations()) {
-    open_downtimes_[seen.node] = downtimes_.size();
-    downtimes_.push_back({seen.node, seen.at});
-  }
   for (const ClientOperation& op : history_.crashed(seen.node, seen.at)) {
     ++abandoned_requests_;
     record({.invocation = false,
@@ -359,10 +302,7 @@ void RunObserver::finish(Time at, EventId last, bool cut_short) {
 }
 
 std::uint64_t RunObserver::bytes_held() const {
-  std::uint64_t bytes = checks_.bytes_held() + history_.bytes_held() + deliveries_.bytes_held() +
-                        decided_log_.bytes_held();
-  for (const CatchUpTracker& each : catch_ups_) bytes += each.bytes_held();
-  return bytes;
+  return checks_.bytes_held() + history_.bytes_held();
 }
 
 std::uint64_t RunObserver::decisions() const {
@@ -371,28 +311,8 @@ std::uint64_t RunObserver::decisions() const {
   return total;
 }
 
-[[gnu::noinline]] void RunObserver::record_log_line(const Occurrence& line) {
-  // Every line may differ from the others, so these limits bound the notes and the memory.
-  constexpr std::size_t max_warnings = 3;
-  constexpr std::size_t max_distinct_errors = 100;
-  const std::string text(line.sentence);
-  if (text.starts_with(host_warning_prefix)) {
-    if (host_warnings_.size() < max_warnings)
-      host_warnings_.insert(Note("host_warning", text.substr(host_warning_prefix.size())));
-  } else if (group_of_[line.node.value] == client_group_ &&
-             (client_error_counts_.size() < max_distinct_errors ||
-              client_error_counts_.contains(text))) {
-    ++client_error_counts_[text];
-  }
-}
-
 Report RunObserver::report() const {
   Report report;
-  if (!client_error_counts_.empty()) {
-    const auto top = std::ranges::max_element(client_error_counts_, {},
-                                              [](const auto& each) { return each.second; });
-    report.notes.push_back({"frequent_client_error", "the most common error: " + top->first});
-  }
   for (const Violation& violation : checks_.violations().all()) {
     if (violation.property == wrong_setting_property) {
       report.cannot_judge_run(

@@ -1,53 +1,19 @@
 // The world's only observer during a run. It passes each occurrence on to the checks, the fault
-// injector, the metrics and the recorder.
+// injector, the metrics and the listeners.
 #pragma once
 
-#include <deque>
-#include <map>
-#include <set>
+#include <optional>
 #include <vector>
 
-#include "sim/base/note.h"
 #include "sim/check/checks.h"
+#include "sim/check/settled_slots.h"
 #include "sim/check/voters.h"
 #include "sim/fault/workload_driver.h"
 #include "sim/run/leader_feed.h"
-#include "sim/run/metrics/catch_up_tracker.h"
 #include "sim/run/metrics/client_metrics.h"
-#include "sim/run/metrics/slow_request_meter.h"
-#include "sim/run/metrics/tier_meter.h"
 #include "sim/run/run.h"
-#include "sim/run/safety/decided_log.h"
-#include "sim/run/safety/deliveries.h"
-#include "sim/run/safety/settled_slots.h"
 
 namespace ballast {
-
-class OperationListener {
- public:
-  // A client operation has begun or ended.
-  virtual void on_operation(const HistoryLine& line) = 0;
-
- protected:
-  ~OperationListener() = default;
-};
-
-class EventListener {
- public:
-  // A node has stated a fact or a user event.
-  virtual void on_event(const StatedFact& heard) = 0;
-  virtual void on_crash(NodeId /*node*/) {}
-
- protected:
-  ~EventListener() = default;
-};
-
-// What a run keeps of the clients' operations, if some check or metric needs them all.
-struct KeptHistory {
-  HistoryRecorder& operations;
-  RequestDeliveries& deliveries;
-  DecidedLog& decided_log;
-};
 
 class RunObserver final : public Observer {
  public:
@@ -72,8 +38,9 @@ class RunObserver final : public Observer {
            injector_.occurrences() != injector_occurrences_;
   }
 
-  void listen(OperationListener& listener) { listeners_.push_back(&listener); }
-  void listen(EventListener& listener) { event_listeners_.push_back(&listener); }
+  // Call listen() before the world boots. The listener must outlive this object, or stop first.
+  void listen(RunListener& listener);
+  void stop_listening(const RunListener* listener);
   void inform(WorkloadDriver* driver) { driver_ = driver; }
 
   // Updates who leads, and verifies that the nodes' state matches what they have reported. Call
@@ -92,11 +59,7 @@ class RunObserver final : public Observer {
   Report report() const;
   OperationCounts operation_counts() const;
   ServerActivity activity() const;
-  const std::set<Note>& host_warnings() const { return host_warnings_; }
 
-  // The runner drops these two meters at the end of the duration.
-  std::optional<TierMeter>& tier_meter() { return tier_meter_; }
-  std::optional<SlowRequestMeter>& slow_request_meter() { return slow_request_meter_; }
   Checks& checks() { return checks_; }
   const Checks& checks() const { return checks_; }
   Violations& violations() { return checks_.violations(); }
@@ -104,33 +67,14 @@ class RunObserver final : public Observer {
   const ClientMetrics& metrics() const { return metrics_; }
   ClientMetrics& metrics() { return metrics_; }
   const HistoryRecorder& history() const { return history_; }
-  KeptHistory kept_history() { return {history_, deliveries_, decided_log_}; }
-  // The latest download of a snapshot by each node, from its first chunk to its last so far.
-  struct Download {
-    Time from;
-    Time to;
-    std::uint64_t bytes = 0;  // Counts the bytes so far, and returns to 0 with the last chunk.
-  };
-  const HashMap<NodeId, Download>& downloads() const { return downloads_; }
+  HistoryRecorder& history() { return history_; }
+  // Whether a node has got a chunk of a snapshot after that time.
   bool has_downloaded_since(Time since) const { return last_chunk_at_ > since; }
-  // Downtimes, deliveries and the log are recorded only if the history is kept.
-  const std::vector<Downtime>& downtimes() const { return downtimes_; }
-  const RequestDeliveries& deliveries() const { return deliveries_; }
-  const DecidedLog& decided_log() const { return decided_log_; }
   const LeaderTimeline& leaders() const { return injector_.leaders(); }
   // Returns an index into Scenario::groups, or the number of those groups for a client.
   std::size_t group_of(NodeId node) const { return group_of_[node.value]; }
   // Returns the voters of each group, indexed as by group_of().
   const std::vector<Voters>& voters() const { return voters_; }
-  // Returns the voters of a group as they were at an earlier time. A run without a recorder keeps
-  // only the present ones.
-  const Voters& voters_at(std::size_t group, Time at) const;
-  // Returns a tracker for each group, indexed likewise.
-  const std::vector<CatchUpTracker>& catch_ups() const { return catch_ups_; }
-  // Leaves the waits for entries that begin after this time out of catch_ups().
-  void ignore_catch_ups_after(Time end);
-  // Whether the node has caught up with its group's log; see CatchUpTracker.
-  bool has_caught_up(NodeId node, Time now) const;
   std::uint64_t elections() const { return leaders().elections(); }
   // These count the decided slots or executed commands, of all groups or of one.
   std::uint64_t decisions() const;
@@ -139,10 +83,16 @@ class RunObserver final : public Observer {
   std::uint64_t stated(const FactSet& kinds) const { return checks_.stated(kinds); }
   // Counts the changes to links, to the set of running nodes, and to the voters.
   std::uint64_t connectivity_changes() const { return connectivity_changes_; }
-  // Estimates the memory of the checks, the history and the logs; see World::bytes_held().
+  // Estimates the memory of the checks and the history; see World::bytes_held().
   std::uint64_t bytes_held() const;
 
  private:
+  struct Subscription {
+    RunListener* listener;
+    OccurrenceMask occurrences;
+    FactSet facts;
+  };
+
   void hear(const Occurrence& seen, const World& world);
   void see_non_fact(const Occurrence& seen, const World& world);
   void queue_for_verification(NodeId node, std::size_t group);
@@ -150,15 +100,12 @@ class RunObserver final : public Observer {
   void verify_node_state(NodeId node, const World& world);
   void handle_state_mismatch(NodeId node, const World& world);
   void hear_snapshot_fact(const StatedFact& snapshot, std::size_t group);
-  void see_new_voters(std::size_t group, Time at);
+  void see_new_voters();
   void record(const HistoryLine& line);
   void crashed(const Occurrence& seen);
-  void record_log_line(const Occurrence& line);
 
   const Scenario& scenario_;
   Recorder* recorder_ = nullptr;
-  std::optional<TierMeter> tier_meter_;
-  std::optional<SlowRequestMeter> slow_request_meter_;
   bool judges_objectives_ = false;
   FaultInjector& injector_;
   Checks checks_;
@@ -167,30 +114,17 @@ class RunObserver final : public Observer {
   NodeId last_changed_node_;
   std::vector<NodeId> earlier_changed_nodes_;
 
-  // From the logs of a run with real servers: the errors that clients got, and the host's warnings.
-  std::map<std::string, std::uint64_t> client_error_counts_;
-  std::set<Note> host_warnings_;
-
   HistoryRecorder history_;
-  std::vector<Downtime> downtimes_;
-  HashMap<NodeId, std::size_t> open_downtimes_;  // Maps a crashed node to its index in downtimes_.
-  HashMap<NodeId, Download> downloads_;
-  std::optional<Time> last_chunk_at_;
-  RequestDeliveries deliveries_;
   ClientMetrics metrics_;
-  std::vector<OperationListener*> listeners_;
-  std::vector<EventListener*> event_listeners_;
+  std::vector<Subscription> subscriptions_;
+  OccurrenceMask subscribed_occurrences_ = 0;  // This is the union over the subscriptions.
+  FactSet subscribed_facts_;                   // So is this.
   WorkloadDriver* driver_ = nullptr;
 
   std::vector<std::size_t> group_of_;  // The index is the node's number.
   std::size_t client_group_;
-  // The group that the clients call, and its log. Both are set only if the history is kept.
-  std::size_t target_group_ = ~std::size_t{0};
-  DecidedLog decided_log_;
 
   std::vector<Voters> voters_;
-  // For each group, this holds the voters from each time on. It is empty without a recorder.
-  std::vector<std::map<Time, Voters>> earlier_voters_;
   FactSet membership_facts_ = Voters::interests();
   bool watches_links_ = false;
   bool names_receivers_ = false;  // The table of failures needs to know who has got a request.
@@ -201,9 +135,7 @@ class RunObserver final : public Observer {
   mutable bool wants_messages_ = false;
   mutable OccurrenceMask injector_occurrences_ = 0;
 
-  std::vector<CatchUpTracker> catch_ups_;
-  FactSet catch_up_facts_ = CatchUpTracker::interests();
-
+  std::optional<Time> last_chunk_at_;
   std::vector<SettledSlots> settled_by_group_;
   FactSet snapshot_facts_ = facts<SnapshotTaken, SnapshotInstalled, Checkpointed, Downloaded>();
   std::vector<std::uint64_t> highest_slot_by_group_;

@@ -1,8 +1,8 @@
-// Shows a run that is under way to its checks, metrics and findings. None of them can change it.
+// Shows a run that is under way to its checks, metrics and explainers. None can change it.
 #pragma once
 
 #include "sim/run/run.h"
-#include "sim/run/run_observer.h"
+#include "sim/run/simulation.h"
 
 namespace ballast {
 
@@ -21,10 +21,10 @@ struct RunView {
   const RunDemands& demands;
   const RunOptions& options;
   const RunStatus& status;
-  const World& world;
-  const FaultInjector& injector;
-  const RunObserver& observer;
-  const WorkloadDriver* driver;  // This is null unless the workload is a template.
+  const Simulation& simulation;
+  const World& world = simulation.world;
+  const FaultInjector& injector = simulation.injector;
+  const RunObserver& observer = simulation.observer;
 
   // Only a recorded run has findings, so that they cost a sweep nothing.
   bool is_recorded() const { return options.is_recorded(); }

@@ -1,6 +1,7 @@
 #include "sim/run/sampler.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/base/assert.h"
 
@@ -13,12 +14,21 @@ constexpr Duration min_sample_interval = 1_ms;
 
 }  // namespace
 
-Sampler::Sampler(const RunView& run, RunObserver& observer)
+Sampler::Sampler(const RunView& run, TierMeter* tiers)
     : run_(run),
-      observer_(observer),
+      tiers_(tiers),
       recorder_(run.options.recorder),
       interval_(std::max(min_sample_interval, run.scenario.length() / samples_per_run)),
       next_at_(recorder_ == nullptr ? Time::max() : Time{} + interval_) {}
+
+void Sampler::line(const HistoryLine& line) {
+  if (line.invocation) return;
+  if (line.failure) {
+    ++failures_[line.failure];
+  } else {
+    latencies_.record(line.operation->returned - line.operation->invoked);
+  }
+}
 
 void Sampler::take() {
   SIM_ASSERT(recorder_ != nullptr, "no sample is due without a recorder");
@@ -33,16 +43,15 @@ void Sampler::take() {
   sample.received -= last_totals_.received;
   sample.dropped -= last_totals_.dropped;
   sample.elections -= last_totals_.elections;
-  Histogram& latencies = observer_.metrics().interval_latencies();
-  sample.p50 = latencies.quantile({1, 2});
-  sample.p99 = latencies.quantile({99, 100});
-  sample.max = latencies.max();
+  sample.p50 = latencies_.quantile({1, 2});
+  sample.p99 = latencies_.quantile({99, 100});
+  sample.max = latencies_.max();
   for (std::uint32_t node = 1, last = run_.scenario.server_count(); node <= last; ++node) {
     sample.nodes_up += run_.world.is_up({node});
   }
-  latencies.clear();
-  sample.failures = observer_.metrics().take_interval_failures();
-  if (auto& tiers = observer_.tier_meter()) tiers->end_interval(run_.world);
+  latencies_.clear();
+  sample.failures = std::exchange(failures_, {});
+  if (tiers_ != nullptr) tiers_->end_interval(run_.world);
   recorder_->sample(sample);
   last_totals_ = now;
   next_at_ = saturating_add(next_at_, interval_);

@@ -2,26 +2,32 @@
 
 #include <vector>
 
+#include "sim/run/readiness.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {
 
 Simulation::Simulation(const Scenario& scenario, const RunDemands& demands,
                        const RunOptions& options)
-    : world(build_world(scenario)),
+    : workload_start(Time{} + start_of_workload(scenario)),
+      world(build_world(scenario, workload_start - Time{})),
       injector(scenario.faults, scenario.named_groups(), scenario.seed),
       driver(scenario.has_template() ? programs().make_driver(scenario) : nullptr),
-      observer(scenario, demands, options, injector) {
+      observer(scenario, demands, options, injector),
+      catch_ups(scenario, observer.voters()) {
   observer.inform(driver.get());
+  observer.listen(catch_ups);
 }
 
-Simulation::Simulation(const World& its_world, const FaultInjector& its_injector,
-                       const RunObserver& its_observer, const WorkloadDriver* its_driver)
-    : world(its_world),
-      injector(its_injector),
-      driver(its_driver != nullptr ? its_driver->clone() : nullptr),
-      observer(its_observer, injector) {
+Simulation::Simulation(const Simulation& other)
+    : workload_start(other.workload_start),
+      world(other.world),
+      injector(other.injector),
+      driver(other.driver ? other.driver->clone() : nullptr),
+      observer(other.observer, injector),
+      catch_ups(other.catch_ups) {
   observer.inform(driver.get());
+  observer.listen(catch_ups);
   world.observe(&observer);
 }
 
@@ -53,7 +59,7 @@ void Simulation::inject_faults() {
   injector.act(world);
   if (injector.rollouts().empty()) return;
   std::vector<NodeId> behind = injector.nodes_to_catch_up();
-  std::erase_if(behind, [this](NodeId node) { return observer.has_caught_up(node, world.now()); });
+  std::erase_if(behind, [this](NodeId node) { return catch_ups.has_caught_up(node, world.now()); });
   injector.continue_rollouts(world, behind);
 }
 

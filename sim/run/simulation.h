@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "sim/run/metrics/catch_ups.h"
 #include "sim/run/run_observer.h"
 
 namespace ballast {
@@ -13,11 +14,8 @@ class Simulation {
   // Builds the world, which the caller then boots.
   Simulation(const Scenario& scenario, const RunDemands& demands, const RunOptions& options);
   // Copies a simulation between two of its steps. The copy has no checks, no recorder and no
-  // listeners, and keeps no history. It follows faults, leaders and outages as the original does.
-  Simulation(const World& its_world, const FaultInjector& its_injector,
-             const RunObserver& its_observer, const WorkloadDriver* its_driver);
-  Simulation(const Simulation& other)
-      : Simulation(other.world, other.injector, other.observer, other.driver.get()) {}
+  // further listeners, and keeps no history. It follows faults, leaders, outages and catch-ups.
+  Simulation(const Simulation& other);
 
   void boot();
 
@@ -30,10 +28,12 @@ class Simulation {
     return step_world(limit);
   }
 
+  Time workload_start;
   World world;
   FaultInjector injector;
   std::unique_ptr<WorkloadDriver> driver;  // This is null unless the workload is a template.
   RunObserver observer;
+  CatchUps catch_ups;  // A rolling restart waits for them.
 
  private:
   [[gnu::always_inline]] Step step_world(Time limit) {

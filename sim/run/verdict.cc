@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "sim/run/findings/program_notes.h"
 #include "sim/run/liveness/liveness.h"
 #include "sim/run/run_claims.h"
 #include "sim/run/work.h"
@@ -88,6 +87,7 @@ std::uint64_t fingerprint_of(const World& world, const std::vector<Violation>& v
 
 RunOutcome counts_of(const RunView& run) {
   RunOutcome outcome;
+  outcome.workload_start = run.simulation.workload_start;
   outcome.ended = run.world.now();
   outcome.cut_short = run.status.is_cut_short;
   outcome.counters = run.world.counters();
@@ -95,14 +95,11 @@ RunOutcome counts_of(const RunView& run) {
   outcome.activity = run.observer.activity();
   outcome.faults = run.injector.history();
   outcome.goals = count_goals(run.scenario, run.world);
-  outcome.programs = program_remarks(run);
   return outcome;
 }
 
 RunOutcome with_verdict(const RunView& run, RunOutcome outcome, Report report,
                         MeasuredBounds bounds) {
-  outcome.violations = std::move(report.violations);
-  outcome.evidence = std::move(report.evidence);
   outcome.checks = std::move(report.checks);
   outcome.healing = std::move(report.healing);
   outcome.fingerprint = fingerprint_of(run.world, outcome.violations);
@@ -122,6 +119,7 @@ RunOutcome with_verdict(const RunView& run, RunOutcome outcome, Report report,
       std::ranges::count(outcome.violations, Liveness::name, &Violation::property) > 0)
     report.notes.push_back(weaker_liveness_note());
   outcome.findings = std::move(report.findings);
+  std::ranges::move(outcome.notes, std::back_inserter(report.notes));
   outcome.notes = notes_of(run.scenario);
   std::ranges::move(report.notes, std::back_inserter(outcome.notes));
   return outcome;

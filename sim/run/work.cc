@@ -5,7 +5,7 @@
 
 #include "sim/base/text.h"
 #include "sim/kernel/world.h"
-#include "sim/run/findings/elections.h"
+#include "sim/run/no_leader.h"
 #include "sim/scenario/stores.h"
 
 namespace ballast {
@@ -204,7 +204,14 @@ std::optional<Note> why_no_success(const Scenario& scenario, const RunOutcome& o
   if (outcome.operations.ok > 0 || scenario.has_template()) return {};
   if (outcome.operations.invoked > 0) return Note("no_success", "no client operation succeeded");
   const Workload& workload = *scenario.workload;
-  const Time start = Time{} + workload.start;
+  const Time start = outcome.workload_start;
+  if (workload.stop && Time{} + *workload.stop <= start) {
+    return Note("no_requests",
+                formatted("no operation was asked for: the service was ready at {}, after "
+                          "workload.stop; set workload.start",
+                          start),
+                "workload.start");
+  }
   if (workload.script || outcome.ended > start)
     return Note("no_requests", "no operation was asked for");
   return Note("ended_before_workload",

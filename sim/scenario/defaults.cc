@@ -13,9 +13,7 @@ namespace {
 // Unless the file says otherwise, the workload begins when the real servers are ready.
 bool await_servers(const Value& file, Scenario& s, Reader& r) {
   const std::optional<Duration> ready = programs().await_servers(s, r);
-  if (!ready || !s.workload || s.workload->script ||
-      file.find("workload")->find("start") != nullptr)
-    return ready.has_value();
+  if (!ready || !s.workload || s.workload->script || s.workload->start) return ready.has_value();
   s.workload->start = *ready;
   return *ready < s.duration ||
          r.error(ErrorCode::conflict, file.at,
@@ -39,9 +37,38 @@ bool derive_late_defaults(const Value& file, Scenario& s, const Value* earlier_t
   if (const std::string problem = apply_load(s); !problem.empty())
     return r.error(ErrorCode::conflict, workload->key_at, problem);
   if (!s.check.safety && !s.check.linearizable) s.check.linearizable = usual_linearizable(s);
+  if (s.workload && workload->find("final_reads") == nullptr &&
+      needs_for_metrics(s, MetricNeeds::final_reads))
+    turn_on_final_reads(s, /*may_write_once=*/workload->find("write_once") == nullptr);
   if (earlier_trial != nullptr) programs().recall_trial(s, *earlier_trial);
   return earlier_trial != nullptr || s.all_have(Ability::instant_start) ||
          await_servers(file, s, r);
+}
+
+void turn_on_final_reads(Scenario& s, bool may_write_once) {
+  if (s.client_count() == 0 || s.workload->final_reads) return;
+  Workload& workload = *s.workload;
+  const std::vector<const NodeGroup*> stores = s.serving_groups(s.workload_target());
+  const auto serves_reads = [](const NodeGroup* each) {
+    return each->support(Operation::read).served;
+  };
+  if (stores.empty() || !std::ranges::all_of(stores, serves_reads) ||
+      (s.has_pinned_clients() && !s.check.linearizable))
+    return;
+  workload.final_reads.emplace();
+  if (!may_write_once || workload.script || workload.keys > 1 || workload.operations.write == 0 ||
+      shows_overwritten_losses(s))
+    return;
+  Workload fresh = workload;
+  fresh.write_once = true;
+  if (fresh.operations.weights() == served_operations(*stores.front()).weights())
+    fresh.operations = {.read = 1, .write = 1, .custom = fresh.operations.custom};
+  if (fresh.problem().empty()) workload = std::move(fresh);
+}
+
+bool shows_overwritten_losses(const Scenario& s) {
+  return s.workload->write_once ||
+         (is_held_to_linearizability(s) && s.all_have(Ability::own_checks));
 }
 
 OperationMix served_operations(const NodeGroup& group) {
@@ -74,8 +101,6 @@ Workload default_workload(const Scenario& s) {
   Workload usual = s.has_template() ? Workload::for_template() : Workload{};
   // The default target of a template is the first group with commands, which may be a later one.
   if (!s.has_template() || s.groups.size() == 1) usual.target = s.groups.front().name;
-  // No start is the default of real servers, because theirs is measured.
-  if (!s.workload->script && !s.all_have(Ability::instant_start)) usual.start = Duration::max();
   return usual;
 }
 

@@ -7,10 +7,18 @@ namespace ballast {
 
 // Fills in the transport and the duration, which the validation needs, unless `file` gives them.
 void derive_early_defaults(const Value& file, Scenario& scenario);
-// Fills in the retries and the start of the workload, and the check of linearizability. The start
-// needs a trial of real servers; see read_scenario(). REQUIRES a validated scenario.
+// Fills in the retries and the final reads of the workload, and the check of linearizability. Real
+// servers also get their start, which needs a trial; see read_scenario(). REQUIRES a validated
+// scenario.
 bool derive_late_defaults(const Value& file, Scenario& scenario, const Value* earlier_trial,
                           Reader& r);
+
+// Gives a store's clients the final reads that lost_writes needs. If overwriting could hide a loss,
+// they also write each key once, unless the user has chosen keys or operations that rule that out.
+void turn_on_final_reads(Scenario& scenario, bool may_write_once);
+// A history cannot tell whether a value was lost before it was overwritten. The checks of a
+// built-in linearizable store see its insides, and would report that loss as a violation.
+bool shows_overwritten_losses(const Scenario& scenario);
 
 // Gives equal weights to the operations that clients ask of this group by default.
 OperationMix served_operations(const NodeGroup& group);

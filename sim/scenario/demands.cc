@@ -6,7 +6,7 @@ namespace ballast {
 
 RunDemands RunDemands::for_measuring() const {
   RunDemands fewer = *this;
-  fewer.checks = fewer.judges_objectives = fewer.follows_open_requests = false;
+  fewer.checks = fewer.judges_objectives = fewer.follows_open_requests = fewer.diagnoses = false;
   return fewer;
 }
 

@@ -29,6 +29,9 @@ struct RunDemands {
   // Whether the search for an order of the clients' history gives up once it costs much more than
   // the run. One hard history must not take the time of a thousand seeds.
   bool limits_search = false;
+  // Whether further runs find out what a violation needs: the faults behind a stall, or the
+  // duplicate of a request. Without them, the failure may have another id.
+  bool diagnoses = true;
 
   // Returns the demands for a run from which the caller only reads events or counts.
   RunDemands for_measuring() const;

@@ -7,7 +7,9 @@
 #include "sim/base/parse.h"
 #include "sim/base/text.h"
 #include "sim/load/dialect.h"
+#include "sim/scenario/defaults.h"
 #include "sim/scenario/scenario.h"
+#include "sim/scenario/selection.h"
 #include "sim/scenario/tiers.h"
 
 namespace ballast {
@@ -30,6 +32,30 @@ std::vector<Metric> instances_of(const ServiceMetric& metric, const Scenario& sc
     of_tiers.emplace_back(metric_from(metric.info)).name =
         formatted("{}.{}", group.name, name.substr(any_tier_prefix.size()));
   return of_tiers;
+}
+
+// Returns null for a metric of the requests or of a meter.
+const ServiceMetric* description_of(std::string_view figure, const Scenario& scenario) {
+  for (const ServiceMetric& each : service_metrics()) {
+    const std::vector<Metric> instances = instances_of(each, scenario);
+    if (index_of(instances, figure) < instances.size()) return &each;
+  }
+  return nullptr;
+}
+
+std::string problem_of_tags(const Metric& metric, const Scenario& scenario) {
+  if (!metric.name.ends_with('}')) return "the closing brace is missing";
+  const ServiceMetric* description = description_of(metric.figure(), scenario);
+  const MetricTags tags = metric.is_pooled()       ? MetricTags::all
+                          : description != nullptr ? description->tags
+                                                   : MetricTags::none;
+  if (tags == MetricTags::none)
+    return formatted("{} is no metric of single requests, and takes no tags", metric.figure());
+  if (std::string problem = problem_of_selection(metric.selection(), scenario); !problem.empty())
+    return problem;
+  if (tags == MetricTags::all_but_outcome && has_outcome_tag(metric.selection()))
+    return formatted("{} is made of all outcomes, and takes no tag outcome", metric.figure());
+  return {};
 }
 
 }  // namespace
@@ -57,9 +83,9 @@ std::vector<MetricInfo> service_metric_infos() {
 std::vector<Metric> asked_instances_of(const ServiceMetric& metric, const Scenario& scenario) {
   std::vector<Metric> asked;
   if (scenario.asked_metrics.empty()) return asked;
-  for (const Metric& each : instances_of(metric, scenario)) {
-    if (index_of(scenario.asked_metrics, each.name) < scenario.asked_metrics.size())
-      asked.push_back(each);
+  const std::vector<Metric> instances = instances_of(metric, scenario);
+  for (const Metric& each : scenario.asked_metrics) {
+    if (index_of(instances, each.figure()) < instances.size()) asked.push_back(each);
   }
   return asked;
 }
@@ -70,11 +96,26 @@ bool needs_for_metrics(const Scenario& scenario, MetricNeeds needs) {
   });
 }
 
-std::optional<Note> caveat_on(const Metric& metric, const Scenario& scenario) {
-  for (const ServiceMetric& each : service_metrics()) {
-    if (each.info.name == metric.name && each.caveat != nullptr) return each.caveat(scenario);
-  }
-  return std::nullopt;
+bool changes_workload(const Metric& metric) {
+  return std::ranges::any_of(service_metrics(), [&](const ServiceMetric& each) {
+    return each.needs == MetricNeeds::final_reads && each.info.name == metric.figure();
+  });
+}
+
+void add_asked_metric(std::vector<Metric>& metrics, const Metric& metric) {
+  add_metrics(metrics, {&metric, 1});
+  const std::string tags = metric.selection();
+  if (metric.statistic != RequestStatistic::mean || tags.empty() || has_outcome_tag(tags)) return;
+  Metric failed = failed_metric.metric();
+  failed.name += "{" + tags + "}";
+  add_metrics(metrics, {&failed, 1});
+}
+
+void ask_for_metrics(Scenario& scenario, std::span<const Metric> metrics) {
+  const bool had_final_reads_decided = needs_for_metrics(scenario, MetricNeeds::final_reads);
+  add_metrics(scenario.asked_metrics, metrics);
+  if (!had_final_reads_decided && needs_for_metrics(scenario, MetricNeeds::final_reads))
+    turn_on_final_reads(scenario, /*may_write_once=*/true);
 }
 
 std::vector<Metric> metrics_for(const Scenario& scenario) {
@@ -101,19 +142,11 @@ std::vector<Metric> nameable_metrics(const Scenario& scenario) {
   for (const ServiceMetric& each : service_metrics())
     add_metrics(all, instances_of(each, scenario));
   if (scenario.workload && !scenario.workload->latency_limit && !scenario.has_template())
-    std::erase_if(all, [](const Metric& each) { return !key_needed_by(each.name).empty(); });
+    std::erase_if(all, [&](const Metric& each) {
+      const ServiceMetric* description = description_of(each.name, scenario);
+      return description != nullptr && description->needs == MetricNeeds::latency_limit;
+    });
   return all;
-}
-
-std::string key_needed_by(std::string_view metric) {
-  for (const ServiceMetric& each : service_metrics()) {
-    if (each.info.name == metric && each.needs == MetricNeeds::latency_limit)
-      return formatted(
-          "{} needs workload.latency_limit, the time within which a good request "
-          "succeeds; \"failed\" counts only the failures",
-          metric);
-  }
-  return {};
 }
 
 void add_metrics(std::vector<Metric>& metrics, std::span<const Metric> more) {
@@ -122,15 +155,30 @@ void add_metrics(std::vector<Metric>& metrics, std::span<const Metric> more) {
   }
 }
 
-std::optional<Metric> find_metric(std::string_view name, std::span<const Metric> known) {
-  if (const std::size_t place = index_of(known, name); place < known.size()) return known[place];
-  if (!percentile_of(name)) return std::nullopt;
-  return Metric{std::string(name), MetricUnit::duration, false, RequestStatistic::percentile};
+NamedMetric find_metric(std::string_view name, const Scenario& scenario) {
+  const std::string_view figure = name.substr(0, name.find('{'));
+  const std::vector<Metric> known = nameable_metrics(scenario);
+  Metric metric{{}, MetricUnit::duration, false, RequestStatistic::percentile};
+  if (const std::size_t place = index_of(known, figure); place < known.size()) {
+    metric = known[place];
+  } else if (description_of(figure, scenario) != nullptr) {
+    return {.code = ErrorCode::missing_key,
+            .problem = formatted("{} needs workload.latency_limit, the time within which a good "
+                                 "request succeeds; \"failed\" counts only the failures",
+                                 figure)};
+  } else if (!percentile_of(figure)) {
+    return {};
+  }
+  metric.name = name;
+  const std::string problem = name == figure ? "" : problem_of_tags(metric, scenario);
+  if (!problem.empty()) return {.problem = formatted("in {}, {}", in_quotes(name), problem)};
+  return {metric};
 }
 
 std::string_view Requirement::sign() const { return signs[static_cast<std::size_t>(relation)]; }
 
 bool Requirement::is_met_by(std::uint64_t value) const {
+  if (is_failed_latency(metric.unit, value)) return false;
   const char found = value < bound ? '<' : value > bound ? '>' : '=';
   return sign().find(found) != std::string_view::npos;
 }

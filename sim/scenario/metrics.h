@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/base/error_code.h"
 #include "sim/measure/metric.h"
 
 namespace ballast {
@@ -27,20 +28,22 @@ struct RequestMetric {
 };
 
 // Commands show or compare these by default.
-inline constexpr RequestMetric failed_metric{{"failed", MetricUnit::share, "Requests that failed."},
-                                             RequestStatistic::failed};
+inline constexpr RequestMetric failed_metric{
+    {"failed", MetricUnit::share, "The share of the requests that failed."},
+    RequestStatistic::failed};
 inline constexpr RequestMetric p50_metric{{"p50", MetricUnit::duration, "The median latency."}};
 inline constexpr RequestMetric p99_metric{
     {"p99", MetricUnit::duration,
-     "The 99th percentile of latency. Every other percentile is a metric too, such as p95 or "
-     "p99.99."}};
+     "The 99th percentile of latency; p95, p99.99 and every other is a metric too. A failed "
+     "request "
+     "ranks above every success, and a percentile that lands on one is \"failed\"."}};
 inline constexpr RequestMetric throughput_metric{
-    {"throughput", MetricUnit::number, "Answers per second.", {}, /*higher_is_better=*/true},
+    {"throughput", MetricUnit::number, "Successes per second.", {}, /*higher_is_better=*/true},
     RequestStatistic::throughput};
 
 inline constexpr RequestMetric request_metrics[] = {
     failed_metric,
-    {{"mean", MetricUnit::duration, "The mean latency."}, RequestStatistic::mean},
+    {{"mean", MetricUnit::duration, "The mean latency of the successes."}, RequestStatistic::mean},
     p50_metric,
     p99_metric,
     {{.name = "p999",
@@ -49,13 +52,16 @@ inline constexpr RequestMetric request_metrics[] = {
       .shown = MetricShown::on_request}},
     {{.name = "max",
       .unit = MetricUnit::duration,
-      .summary = "The longest latency.",
+      .summary = "The longest latency, or \"failed\" if a request has.",
       .shown = MetricShown::on_request},
      RequestStatistic::max},
     throughput_metric};
 
 // Says what a metric needs: memory for each request of the run, or a key of the workload.
-enum class MetricNeeds : std::uint8_t { nothing, history, tiers, latency_limit };
+enum class MetricNeeds : std::uint8_t { nothing, tiers, latency_limit, final_reads };
+
+// Says which tags of selection.h a metric takes. An outage, for one, is made of all outcomes.
+enum class MetricTags : std::uint8_t { none, all_but_outcome, all };
 
 // A metric whose name begins like this stands for one of each tier, such as "db.p99".
 inline constexpr std::string_view any_tier_prefix = "TIER.";
@@ -65,12 +71,11 @@ struct ServiceMetric {
   MetricInfo info;
   int rank = 1000;  // Lists and files have the metrics in the order of their ranks, then by name.
   MetricNeeds needs = MetricNeeds::nothing;
+  MetricTags tags = MetricTags::none;
   // Whether it is measured only if it is among Scenario::asked_metrics.
   bool is_on_demand = false;
   // Whether the metric also covers what checks do after the duration, such as their requests.
   bool covers_later_phases = false;
-  // This function may be null. It says how the scenario's settings can make the value mislead.
-  std::optional<Note> (*caveat)(const Scenario& scenario) = nullptr;
   std::unique_ptr<RunMetric> (*make)(const RunView& run, const Metric& metric) = nullptr;
 };
 
@@ -80,12 +85,16 @@ void register_service_metric(const ServiceMetric& metric);
 std::vector<MetricInfo> request_metric_infos();
 std::vector<MetricInfo> service_metric_infos();
 
-// Returns those of Scenario::asked_metrics for which the description stands.
+// Returns those of Scenario::asked_metrics for which the description stands, with any selection.
 std::vector<Metric> asked_instances_of(const ServiceMetric& metric, const Scenario& scenario);
 // Whether the scenario asks for a metric with these needs.
 bool needs_for_metrics(const Scenario& scenario, MetricNeeds needs);
-// Returns the note of ServiceMetric::caveat, if there is one.
-std::optional<Note> caveat_on(const Metric& metric, const Scenario& scenario);
+// Whether asking for the metric may change the run, so that a repeat must ask for it too.
+bool changes_workload(const Metric& metric);
+// Appends the metric if it is new. The mean of a selection brings that selection's `failed` along.
+void add_asked_metric(std::vector<Metric>& metrics, const Metric& metric);
+// Lets the runs of a validated scenario measure these metrics too.
+void ask_for_metrics(Scenario& scenario, std::span<const Metric> metrics);
 
 // Returns the metrics that each run of the scenario measures. A meter that uses the name of a
 // metric above replaces that metric.
@@ -93,12 +102,17 @@ std::vector<Metric> metrics_for(const Scenario& scenario);
 // Returns those, and the metrics that are measured on demand. It leaves out a metric whose key the
 // scenario lacks.
 std::vector<Metric> nameable_metrics(const Scenario& scenario);
-// Returns a sentence that names the key which a metric needs, or an empty text if it needs none.
-std::string key_needed_by(std::string_view metric);
 // Appends those of `more` whose names are new.
 void add_metrics(std::vector<Metric>& metrics, std::span<const Metric> more);
-// Looks among the known metrics, and then among the percentiles.
-std::optional<Metric> find_metric(std::string_view name, std::span<const Metric> known);
+
+// Without a metric and without a problem, the name is unknown.
+struct NamedMetric {
+  std::optional<Metric> metric = {};
+  ErrorCode code = ErrorCode::wrong_value;
+  std::string problem = {};  // The metric needs a key that the scenario lacks, or a tag is wrong.
+};
+// Takes one of nameable_metrics() or a percentile, with or without a selection of requests.
+NamedMetric find_metric(std::string_view name, const Scenario& scenario);
 
 enum class Relation : std::uint8_t { at_most, at_least, below, above, exactly };
 

@@ -74,6 +74,8 @@ TypeInfo format_of(const Scenario& s) {
   // The written options may no longer name the product, so neither default is safe.
   if (s.workload && reaches_product_without_retries(s))
     find_field(find_field(type, "workload")->type, "retry_after")->is_required = true;
+  if (s.workload && needs_for_metrics(s, MetricNeeds::final_reads))
+    find_field(find_field(type, "workload")->type, "final_reads")->is_required = true;
   for (const NodeGroup& group : s.groups)
     find_field(type, "nodes")
         ->type.fields.push_back(FieldInfo::required(group.name, format_of(group, s), ""));

@@ -221,7 +221,7 @@ struct RecordedRequests {
   }
   // The times do not decrease.
   Time time_of(std::size_t i) const {
-    return saturating_add(Time{} + workload->start, workload->recorded_at(i));
+    return saturating_add(Time{} + workload->earliest_start(), workload->recorded_at(i));
   }
   // The number of requests that are due before `stop` and no later than `end`.
   std::size_t played_by(Time end) const {
@@ -478,11 +478,6 @@ std::vector<Note> notes_of(const Scenario& scenario) {
     all.push_back(std::move(*unplayed));
   if (std::optional<Note> overload = overload_warning(scenario))
     all.push_back(std::move(*overload));
-  if (!scenario.expect) return all;
-  for (const Requirement& bound : scenario.expect->bounds) {
-    const std::optional<Note> caveat = caveat_on(bound.metric, scenario);
-    if (caveat && bound.is_limit() && !lists(all, *caveat)) all.push_back(*caveat);
-  }
   return all;
 }
 

@@ -103,6 +103,12 @@ void Scenario::end_at(Duration end) {
     workload->final_reads.reset();
 }
 
+std::optional<FinalReads> Scenario::final_reads() const {
+  std::optional<FinalReads> reads = workload ? workload->final_reads : std::nullopt;
+  if (reads && !reads->at) reads->at = saturating_add(Time{} + duration, 1_ns);
+  return reads;
+}
+
 std::vector<Group> Scenario::node_groups() const {
   std::vector<Group> all;
   std::uint32_t next = 1;

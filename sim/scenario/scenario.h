@@ -509,6 +509,8 @@ struct Scenario : ScenarioFormat, SweepState {
   Duration length() const { return until && *until < duration ? *until : duration; }
   // Shortens the run to `end`, and drops the faults and scripted operations that begin later.
   void end_at(Duration end);
+  // Returns those of the workload, with the time at which they begin.
+  std::optional<FinalReads> final_reads() const;
   // The groups with their nodes; the clients are the last, named "client".
   std::vector<Group> node_groups() const;
   // The groups, followed by the zones: all names that a selector can use.

@@ -202,22 +202,21 @@ struct ScenarioFormat::ExpectCodec {
                    [&](const FieldSpec& key, auto& out) { object.may_have(key.name, out); });
     if (expect.property && !expect.assertion() && !is_property(v, *expect.property, in.r))
       object.fail();
-    std::vector<Metric> metrics =
-        in.are_groups_known ? nameable_metrics(s) : nameable_metrics(Scenario{});
+    const Scenario without_groups;
+    const Scenario& owner = in.are_groups_known ? s : without_groups;
+    std::vector<Metric> metrics = nameable_metrics(owner);
     for (const Value& member : v.children) {
-      if (const auto metric = find_metric(member.key, metrics)) {
-        add_metrics(metrics, {&*metric, 1});
-      } else if (const std::string why = key_needed_by(member.key); !why.empty()) {
-        if (object.take(member.key)->is(Value::Kind::null)) continue;
-        in.r.error(ErrorCode::missing_key, member.at, why);
-        object.fail();
-      }
+      const NamedMetric named = find_metric(member.key, owner);
+      if (named.metric) add_metrics(metrics, {&*named.metric, 1});
+      if (named.problem.empty() || object.take(member.key)->is(Value::Kind::null)) continue;
+      if (in.are_groups_known) in.r.error(named.code, member.key_at, named.problem);
+      object.fail();
     }
     for (const Metric& each : metrics) {
       const Value* bound = object.take(each.name);
       if (bound == nullptr || bound->is(Value::Kind::null)) continue;
       if (!read_bound(*bound, each, expect, in.r)) object.fail();
-      s.asked_metrics.push_back(each);
+      add_asked_metric(s.asked_metrics, each);
     }
     return in.are_groups_known && object.finish();
   }

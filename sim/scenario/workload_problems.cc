@@ -29,11 +29,14 @@ class WorkloadValidator {
       wrong(ErrorCode::unsupported,
             "write_once and final_reads need the workload lin-kv and the check linearizable; "
             "remove them");
-    if (const std::optional<FinalReads>& reads = workload_.final_reads) {
+    if (workload_.final_reads) {
       for (const NodeGroup* group : serving)
         check_served("workload.final_reads", Operation::read, *group);
+    }
+    if (workload_.has_final_reads_within_duration()) {
+      const FinalReads& reads = *workload_.final_reads;
       // Shrinking cuts the duration after the read that fails.
-      const Time last = scenario_.has_random_faults ? reads->at : reads->turn(target.count);
+      const Time last = scenario_.has_random_faults ? *reads.at : reads.turn(target.count);
       if (last > Time{} + scenario_.duration)
         wrong(ErrorCode::conflict, "workload.final_reads last until " + to_text(last) +
                                        ", after the end of the run; raise the duration");

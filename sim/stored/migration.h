@@ -60,5 +60,6 @@ std::vector<Migration> migrations_within_0_2();
 std::vector<Migration> migrations_to_0_3();
 std::vector<Migration> migrations_to_0_4();
 std::vector<Migration> migrations_within_0_4();
+std::vector<Migration> migrations_to_ready_clients();
 
 }  // namespace ballast::stored

@@ -25,7 +25,8 @@ const std::vector<FormatStep>& steps() {
       {{0, 2}, {.run = 3, .repro = 1, .trace = 5, .sweep = 3}, migrations_within_0_2()},
       {{0, 3}, {.run = 3, .repro = 1, .trace = 6, .sweep = 3}, migrations_to_0_3()},
       {{0, 4}, {.run = 3, .repro = 1, .trace = 8, .sweep = 4}, migrations_to_0_4()},
-      {{0, 4}, {.run = 4, .repro = 2, .trace = 8, .sweep = 5}, migrations_within_0_4()}};
+      {{0, 4}, {.run = 4, .repro = 2, .trace = 8, .sweep = 5}, migrations_within_0_4()},
+      {{0, 4}, {.run = 5, .repro = 3, .trace = 8, .sweep = 6}, migrations_to_ready_clients()}};
   return all;
 }
 
@@ -85,14 +86,16 @@ Identity with_format(Part part, FormatOfKind format, const Value& document) {
   return {part, format, steps_after(format, document, text_at(document, "tool"))};
 }
 
-// The summaries of curves and comparisons have no format, so their members tell their age.
+// The summaries of curves and comparisons once had no format, and their members then tell their
+// age.
 Identity identify_summary(Value& summary) {
   if (summary.find("fingerprint") != nullptr)
     return with_format(Part::run_summary, &StoredFormats::run, summary);
-  if (summary.find("format") != nullptr)
-    return with_format(Part::sweep_summary, &StoredFormats::sweep, summary);
-  const Part part =
-      summary.find("lines") != nullptr ? Part::curve_summary : Part::comparison_summary;
+  const auto has = [&](std::string_view key) { return summary.find(key) != nullptr; };
+  const Part part = has("lines")                                          ? Part::curve_summary
+                    : has("same_jobs") || has("choice") || !has("format") ? Part::comparison_summary
+                                                                          : Part::sweep_summary;
+  if (has("format")) return with_format(part, &StoredFormats::sweep, summary);
   const auto is_text = [](const Value* each) { return each->is(Value::Kind::string); };
   const bool has_old_lists = !all_at(summary, "lines.*.points").empty() ||
                              std::ranges::any_of(all_at(summary, "warnings.*"), is_text);

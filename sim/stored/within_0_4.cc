@@ -1,4 +1,4 @@
-// The migrations from the formats of version 0.4.0 to the present ones.
+// The migrations from the formats of version 0.4.0 to the next ones.
 #include "sim/stored/edit.h"
 #include "sim/stored/migration.h"
 

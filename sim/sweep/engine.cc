@@ -25,8 +25,7 @@ namespace {
 class PendingRow {
  public:
   explicit PendingRow(SweepRow row) : row_(std::move(row)) {
-    for (std::size_t i = 0; i < packed_.size(); ++i)
-      packed_[i] = std::exchange(*histograms()[i], {}).state();
+    for (Histogram* each : histograms()) packed_.push_back(std::exchange(*each, {}).state());
   }
 
   const SweepRow& without_histograms() const { return row_; }
@@ -38,12 +37,14 @@ class PendingRow {
   }
 
  private:
-  std::array<Histogram*, 3> histograms() {
-    return {&row_.metrics.requests.answered, &row_.metrics.requests.failed, &row_.failovers};
+  std::vector<Histogram*> histograms() {
+    std::vector<Histogram*> all{&row_.metrics.requests.answered, &row_.failovers};
+    for (SelectedTotals& each : row_.metrics.selected) all.push_back(&each.requests.answered);
+    return all;
   }
 
   SweepRow row_;
-  std::array<std::vector<std::uint64_t>, 3> packed_;
+  std::vector<std::vector<std::uint64_t>> packed_;
 };
 
 bool judges_objectives(const std::string& check) {

@@ -23,7 +23,8 @@ bool is_folder_name(std::string_view text) {
 // builds from an untrusted part.json must not allow programs or choose where to write; see also
 // replay_arguments().
 bool only_changes_scenario(const std::vector<std::string>& words) {
-  constexpr std::array options{"--set", "--until", "--profile", "--recordings", "--program"};
+  constexpr std::array options{"--set",        "--until",   "--profile",
+                               "--recordings", "--program", "--metrics"};
   for (std::size_t i = 0; i < words.size(); i += 2) {
     if (std::count(options.begin(), options.end(), words[i]) == 0) return false;
   }

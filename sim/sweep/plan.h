@@ -10,8 +10,8 @@
 #include "sim/base/note.h"
 #include "sim/nemesis/baseline_runs.h"
 #include "sim/nemesis/profile.h"
+#include "sim/output/record/trace_level.h"
 #include "sim/protocol/checking/meter.h"
-#include "sim/run/trace_level.h"
 #include "sim/scenario/scenario.h"
 #include "sim/trials/seeds.h"
 

@@ -8,7 +8,7 @@
 #include "sim/base/read.h"
 #include "sim/base/text.h"
 #include "sim/output/result.h"
-#include "sim/run/cause.h"
+#include "sim/trials/cause.h"
 
 namespace ballast {
 namespace {
@@ -53,7 +53,7 @@ ResultRow run_columns(const SweepPlan& plan, const SweepRow& row, const RunOutco
            {"workload_ok", requests.throughput.ok},
            {"workload_ns", requests.throughput.ns}})
     add(key, count);
-  add("failed_share", share_cell(requests.failed.count(), requests.count()));
+  add("failed_share", share_cell(requests.failed, requests.count()));
   add("recovery_ns", row.recovery);
   const std::optional<LeaderChange>& change = outcome.activity.leaders.longest_change();
   add("elected_ns", change ? change->elected : ResultCell());
@@ -146,7 +146,7 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
     ++row.fired_fault_count;
     add_faults(row.fired_faults, {std::string(name_of(each.fault.action)), 1});
   }
-  row.has_idle_faults = outcome.outages.idle_faults > 0;
+  row.has_idle_faults = outcome.idle_faults > 0;
   row.metrics.add(plan.metrics, outcome.metrics, run / plan.cells.size());
   row.failovers = outcome.service.failovers;
   row.ends_in_failover = outcome.service.ends_in_failover;

@@ -162,7 +162,7 @@ struct CellTotals {
   std::uint64_t conclusive_runs() const { return held + violated; }
   // Without a fault, a failed request or a failover, the outages are only the usual waits.
   bool had_faults_or_failures() const {
-    return fired_fault_count + metrics.requests.failed.count() + failovers.count() +
+    return fired_fault_count + metrics.requests.failed + failovers.count() +
                runs_ending_in_failover >
            0;
   }

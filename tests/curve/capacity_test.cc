@@ -36,8 +36,8 @@ const std::string unbatched = R"("max_batch": 1, "max_in_flight": 1000)";
 // In seconds, or for each second.
 double value_of(const LoadRun& run, std::string_view metric) {
   REQUIRE_MESSAGE(run.trouble.empty(), run.trouble);
-  const auto value = static_cast<double>(
-      run.metrics.value(*find_metric(metric, metrics_for({}))).number().value());
+  const auto value =
+      static_cast<double>(run.metrics.value(*find_metric(metric, {}).metric).number().value());
   return value / (metric == "throughput" || metric == "failed" ? 1e6 : 1e9);
 }
 
@@ -55,7 +55,7 @@ void check_mean(const Scenario& scenario, std::uint64_t per_second, double exact
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const LoadRun run = measure_load(scenario, {per_second * 1000}, seed, {10'000});
     means.push_back(static_cast<std::int64_t>(
-        run.metrics.value(*find_metric("mean", metrics_for({}))).value << fine_bits));
+        run.metrics.value(*find_metric("mean", {}).metric).value << fine_bits));
   }
   const Estimate mean = estimate(means, {999, 1000});
   const double half = static_cast<double>(mean.half_width) / 1024e9;

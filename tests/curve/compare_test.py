@@ -123,14 +123,15 @@ class Failures(Case):
             "workload": {"arrivals": {"poisson": "600/s"}, "timeout": "2s", "retry_after": None},
             "faults": [{"at": "0s", "crash": {"nodes": [2]}}]}), encoding="utf-8")
 
-    def test_failures_count_as_timeouts_and_decide(self):
+    def test_failures_rank_above_all_latencies_and_decide(self):
         words = ("compare", "dead.json", "--vary", "policy=round_robin,least_loaded", "--seeds",
                  "1..7")
         told = json.loads(self.ballast(*words, "--json").stdout)
         robin, least = told["values"]
         self.assertAlmostEqual(robin["failed"]["value"], 1 / 6, delta=0.01)
         self.assertLess(least["failed"]["value"], 0.05)
-        self.assertGreaterEqual(robin["p99_ns"]["value"], 2e9)
+        self.assertEqual((robin["p99_ns"]["value"], robin["p99_ns"]["failed"]), (None, True))
+        self.assertLess(robin["p99_ns"]["of_successes"], 1e9)
         self.assertEqual(told["winner"], "least_loaded")
 
     def test_a_run_says_first_what_failed(self):
@@ -138,7 +139,7 @@ class Failures(Case):
         summary = json.loads((self.folder / "run/summary.json").read_text())
         counts = summary["operations"]
         self.assertRegex(shown, rf"(?m)^\D+16\.\d %\D+{counts['ok']:,}\D+{counts['info']:,}")
-        self.assertRegex(shown, r"p50 .*p99 2\.00 s.*p999 2\.00 s\D+2\.00 s\n")
+        self.assertRegex(shown, r"p50 \d.*p99 failed, p999 failed, max failed\n +of the successes")
         self.assertAlmostEqual(counts["failed_share"], 1 / 6, delta=0.01)
 
     def test_a_cell_has_one_p99(self):
@@ -151,10 +152,10 @@ class Failures(Case):
         compared = json.loads(self.ballast("compare", "dead.json", "--vary", "policy=" + policies,
                                            "--seeds", "1..4", "--json").stdout)
         for cell, value in zip(cells, compared["values"], strict=True):
-            self.assertEqual(int(cell["p99_ns"]), value["p99_ns"]["value"])
-        self.assertEqual(int(cells[0]["p99_ns"]), 2_000_000_000)
-        self.assertIn("| 2 s |", markdown)
-        self.assertRegex(shown, r"round_robin.* 2 s .* 16\.\d %")
+            self.assertEqual(cell["p99_ns"], str(value["p99_ns"]["value"] or "failed"))
+        self.assertEqual(cells[0]["p99_ns"], "failed")
+        self.assertIn("| failed (ok: ", markdown)
+        self.assertRegex(shown, r"round_robin.* failed .* 16\.\d %")
 
 
 class NothingToCompare(Case):

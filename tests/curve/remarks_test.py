@@ -3,7 +3,6 @@ import re
 import textwrap
 
 from golden import check_golden
-from notes import require_finding
 from simulator import Case
 
 CLIENT_CRASH = {
@@ -15,7 +14,7 @@ CLIENT_CRASH = {
 class Remarks(Case):
     def test_rare_outages_and_crashed_clients_are_told(self):
         self.play(CLIENT_CRASH, 0)
-        require_finding(self.summary(), "requests_abandoned", count=2)
+        self.assertEqual([each["count"] for each in self.summary()["failures"]], [2])
         shown = self.ballast("compare", "s.json", "--vary", "faults.0.crash=n1,c1,leader",
                              "--out", "out").stdout
         rare, never, certain = (each["failover_time_ns"] for each in self.summary()["values"])

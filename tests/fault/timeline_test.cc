@@ -3,8 +3,8 @@
 
 #include <map>
 
+#include "sim/fault/following.h"
 #include "sim/output/record/trace.h"
-#include "sim/run/faults.h"
 #include "sim/scenario/json.h"
 #include "tests/support/run.h"
 #include "tests/support/shipped.h"

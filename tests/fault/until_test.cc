@@ -19,7 +19,7 @@ std::string text_with(const std::string& faults, const std::string& algorithm = 
     "nodes": { "server": { "count": 3, "algorithm": ")" +
          algorithm + R"(" } },
     "network": { "latency": { "uniform": ["1ms", "3ms"] } },
-    "workload": { "clients": 1, "arrivals": { "poisson": "50/s" } },
+    "workload": { "clients": 1, "start": "0s", "arrivals": { "poisson": "50/s" } },
     "faults": [)" +
          faults + "] }";
 }

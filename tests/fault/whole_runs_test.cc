@@ -205,8 +205,8 @@ TEST_CASE("a rate fault changes the rate of the selected clients while it lasts"
   const auto invoked = [](const std::string& fault) {
     Scenario scenario = scenario_of(R"({ "name": "load", "duration": "10s",
       "nodes": { "server": { "count": 3, "algorithm": "raft" } },
-      "workload": { "clients": 2, "arrivals": { "periodic": "20/s" } }, "faults": [)" +
-                                    fault + "] }");
+      "workload": { "clients": 2, "start": "0s", "arrivals": { "periodic": "20/s" } },
+      "faults": [)" + fault + "] }");
     return run(scenario).operations.invoked;
   };
   const std::uint64_t plain = invoked("");

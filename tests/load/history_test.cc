@@ -148,23 +148,7 @@ TEST_CASE("operations are counted, and those that were answered ok are timed") {
   CHECK(history.open_count() == 1);
   CHECK(history.ended_count(Completion::ok) == 1);
   CHECK(history.ended_count(Completion::fail) == 1);
-  CHECK(history.latencies().count() == 1);
-  CHECK(history.latencies().max() == 2_ms);
   CHECK(history.last_success_at() == Time{} + 3_ms);
-}
-
-TEST_CASE("an operation without an answer counts as at least its timeout") {
-  Story story(false);
-  story.history = HistoryRecorder(false, 5_ms);
-  const auto counted = [&] {
-    const Histogram failures = story.history.failure_latencies();
-    return std::pair{failures.count(), failures.max()};
-  };
-  story.invoke({c1, 0, 1}, Operation::read);
-  story.invoke({c1, 1, 1}, Operation::read);
-  story.end({c1, 0, 1}, Completion::ok);  // after 2 ms
-  story.end({c1, 1, 1}, Completion::fail);
-  CHECK(counted() == std::pair<std::uint64_t, Duration>{1, 5_ms});
 }
 
 TEST_CASE("the operations that were kept come in the order of invocation, open ones among them") {

@@ -45,7 +45,7 @@ def draw_nodes(chance):
 def draw_workload(chance, target):
     closed = {"closed": {"sessions": chance.choice([1, 2]), "think": "40ms"}}
     return {"target": target, "clients": chance.choice([1, 3]), "keys": 3,
-            "start": chance.choice(["0s", "1s", "1s"]),
+            "start": chance.choice(["0s", "1s", None]),
             "timeout": chance.choice(["500ms", "2s", "5s"]),
             "latency_limit": chance.choice([None, None, "30ms", "200ms"]),
             "arrivals": chance.choice([{"poisson": "10/s"}, {"poisson": "50/s"}, closed])}
@@ -96,8 +96,8 @@ def scenario(number):
     return played
 
 
-def run(played, trace="none"):
+def run(played, trace="none", *words):
     """Runs a scenario into out/, and returns its summary."""
     pathlib.Path("s.json").write_text(json.dumps(played))
-    return json.loads(
-        ballast("run", "s.json", "--out", "out", "--trace", trace, "--json", code=(0, 2)).stdout)
+    return json.loads(ballast("run", "s.json", "--out", "out", "--trace", trace, "--json", *words,
+                              code=(0, 2)).stdout)

@@ -196,9 +196,10 @@ class LostWrites(Case):
     def test_only_final_reads_after_the_faults_show_that_no_write_is_lost(self):
         crashed = RAFT | {"faults": [{"at": "2s", "crash": "all", "for": "1s"}],
                           "expect": {"lost_writes": 0}}
-        self.play(crashed, 2)
+        self.play(crashed, 0)
+        self.assertEqual(self.summary()["metrics"]["lost_writes"], 0)
+        self.play(with_workload(crashed, final_reads=None), 2)
         require_reason(self.summary(), "no_final_reads")
-        self.assertIn("lost_writes", self.summary()["lower_limits"])
         for at, reason in ("1500ms", "final_reads_too_early"), ("2500ms", "final_reads_too_early"):
             self.play(with_workload(crashed, final_reads={"at": at}), 2)
             require_reason(self.summary(), reason)
@@ -215,7 +216,9 @@ class LostWrites(Case):
         self.play(with_workload(store, write_once=True, keys=1000), 0)
 
     def test_a_sweep_is_inconclusive_and_marks_the_limit(self):
-        self.sweep(RAFT, 3, 2, options="--profile none", expect={"lost_writes": 0})
+        too_early = with_workload(RAFT, final_reads={"at": "1s"})
+        self.sweep(too_early, 3, 2, options="--profile none", expect={"lost_writes": 0},
+                   faults=[{"at": "2s", "crash": 1, "for": "1s"}])
         self.assertEqual(self.summary()["values"][0]["lost_writes"]["limited_runs"], 3)
 
 

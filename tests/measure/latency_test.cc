@@ -4,25 +4,26 @@
 #include <doctest/doctest.h>
 
 #include "sim/base/rounded.h"
+#include "sim/scenario/metrics.h"
+#include "sim/scenario/scenario.h"
 #include "tests/support/print.h"
 
 using namespace ballast;
 using namespace ballast::literals;
 
-TEST_CASE("requests that failed count in every quantile") {
-  Histogram answered;
-  Histogram failed;
-  for (int i = 0; i < 84; ++i) answered.record(10_ms);
-  for (int i = 0; i < 16; ++i) failed.record(5_s);
-  const LatencySummary all = latency_summary(answered, failed);
-  CHECK(all.requests == 100);
-  CHECK(all.failed == 16);
-  CHECK(all.p50 < 11_ms);
-  CHECK(all.p90 == 5_s);
-  CHECK(all.p99 == 5_s);
-  CHECK(all.mean == Duration{808'400'000});
-  CHECK(latency_summary(answered, {}).p99 == 10_ms);
-  CHECK(latency_summary({}, {}).requests == 0);
+TEST_CASE("a failed request has no duration, and ranks above every success") {
+  Requests requests;
+  for (int i = 0; i < 84; ++i) requests.answered.record(10_ms);
+  requests.failed = 16;
+  const auto value = [](const Requests& some, std::string_view name) {
+    return some.value(find_metric(name, {}).metric.value()).value;
+  };
+  CHECK(value(requests, "p84") == 10'000'000);
+  CHECK(value(requests, "p85") == failed_latency);
+  CHECK(value(requests, "max") == failed_latency);
+  CHECK(value(requests, "mean") == 10'000'000);
+  CHECK(value(requests.successes(), "max") == 10'000'000);
+  CHECK(metric_words(MetricUnit::duration, failed_latency) == "failed");
 }
 
 TEST_CASE("a share is never rounded to 0 % or 100 %") {

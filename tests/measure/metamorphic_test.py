@@ -81,7 +81,8 @@ def test_the_unit_of_time_does_not_matter(number):
     usual = everyday.run(slowed(resolved, 10))
     slow = everyday.run(slowed(resolved, 10 * factor))
     # A percentile is the end of a bucket, and a random time is rounded to the nanosecond.
-    scaled = {name: pytest.approx(value * factor, rel=1 / 100) if name.endswith("_ns")
+    scaled = {name: None if value is None
+              else pytest.approx(value * factor, rel=1 / 100) if name.endswith("_ns")
               else pytest.approx(value / (factor if name in RATES else 1), abs=1e-3)
               for name, value in usual["metrics"].items()}
     assert answer(slow) == (usual["verdict"], scaled, causes(usual))

@@ -21,7 +21,7 @@ RunMetrics with_outage(std::uint64_t nanoseconds) {
 RunMetrics with_requests(std::int64_t answered, std::uint64_t failed = 0) {
   RunMetrics run;
   for (std::int64_t ns = 1; ns <= answered; ++ns) run.requests.answered.record({ns});
-  while (run.requests.failed.count() < failed) run.requests.failed.record({1'000'000});
+  run.requests.failed = failed;
   return run;
 }
 

@@ -56,16 +56,64 @@ def read_requests(trace, end):
     return requests
 
 
-def latency_metrics(endings, timeout):
-    good = [each.duration for each in endings if each.outcome == "ok"]
-    bad = [max(timeout, each.duration) for each in endings if each.outcome != "ok"]
-    latencies = sorted(good + bad)
-    metrics = {"failed": pytest.approx(len(bad) / len(latencies), abs=1e-6),
-               "mean_ns": sum(latencies) // len(latencies), "max_ns": latencies[-1]}
-    for name, thousandths in ("p50_ns", 500), ("p99_ns", 990), ("p999_ns", 999):
-        rank = math.ceil(thousandths * len(latencies) / 1000)
-        metrics[name] = pytest.approx(latencies[rank - 1], rel=1 / 128)
+def latency_metrics(endings):
+    """A latency that lands on a failed request is None."""
+    good = sorted(each.duration for each in endings if each.outcome == "ok")
+    metrics = {"failed": pytest.approx(1 - len(good) / len(endings), abs=1e-6),
+               "mean_ns": sum(good) // len(good) if good else None}
+    for name, thousandths in ("p50_ns", 500), ("p99_ns", 990), ("p999_ns", 999), ("max_ns", 1000):
+        rank = math.ceil(thousandths * len(endings) / 1000)
+        metrics[name] = pytest.approx(good[rank - 1], rel=1 / 128) if rank <= len(good) else None
     return metrics
+
+
+def draw_selection(chance, requests):
+    """Returns the tags, each with its text."""
+    start = chance.randrange(0, 6000, 250)
+    tags = {"operation": "|".join(sorted({chance.choice(requests).call["f"] for _ in range(2)})),
+            "client": chance.choice(requests).call["client"],
+            "outcome": chance.choice(["ok", "ok", "failed", "timeout|ok"]),
+            "from": f"{start}ms", "to": f"{start + chance.randrange(500, 5000, 250)}ms"}
+    return {name: tags[name] for name in chance.sample(list(tags), chance.choice([1, 2, 3]))}
+
+
+def span_of(tags):
+    return nanoseconds(tags.get("from", "0s")), nanoseconds(tags.get("to", "24h"))
+
+
+def has_tags(request, tags):
+    reason = request.answer.get("error", {}).get("reason") if request.answer else None
+    own = {"operation": {request.call["f"]}, "client": {request.call["client"]},
+           "outcome": {"ok"} if request.outcome == "ok" else {"failed", reason}}
+    return all(own[name] & set(tags[name].split("|")) for name in own if name in tags)
+
+
+def is_selected(request, tags):
+    return has_tags(request, tags) and span_of(tags)[0] <= request.start < span_of(tags)[1]
+
+
+def request_metrics(requests, endings, tags, start, end):
+    """`endings` are the same requests in a longer run, in which all of them end."""
+    chosen = [each for each in endings if is_selected(each, tags)]
+    first, last = span_of(tags)
+    seconds = (min(last, end) - max(first, start)) / 1e9
+    arrived = sum(each.outcome == "ok" and first <= each.end < last and has_tags(each, tags)
+                  for each in requests)
+    metrics = latency_metrics(chosen) if chosen else {"failed": None, "p50_ns": None}
+    metrics["throughput"] = pytest.approx(arrived / seconds, abs=1e-3) if seconds > 0 else None
+    if "outcome" in tags:
+        return metrics
+    own = [each for each in requests if is_selected(each, tags)]
+    return metrics | {
+        "longest_outage_ns": longest_outage(own, end) if own else None,
+        "last_failure_ns": max((min(each.end, end) for each in chosen if each.outcome != "ok"),
+                               default=0) if own else None}
+
+
+def with_selection(key, tags):
+    name = key.removesuffix("_ns")
+    selection = ",".join(f"{tag}:{text}" for tag, text in tags.items())
+    return f"{name}{{{selection}}}{key[len(name):]}" if tags else key
 
 
 def time_covered(request, requests, crashes, end):
@@ -77,17 +125,18 @@ def time_covered(request, requests, crashes, end):
     return min([end, *starts[:1], *downs]) - request.start
 
 
-def availability(requests, endings, workload, trace, end):
-    """`endings` are the same requests in a longer run, in which all of them end."""
+def availability(requests, endings, tags, workload, trace, end):
     limit = nanoseconds(workload["latency_limit"])
     crashes = crashes_in(trace)
     good = counted = 0
     for request, ending in zip(requests, endings):
+        if not is_selected(ending, tags):
+            continue
         is_closed = "closed" in workload["arrivals"]
         weight = time_covered(request, requests, crashes, end) if is_closed else 1
         counted += weight * (ending.outcome != "abandoned")
         good += weight * (ending.outcome == "ok" and ending.duration <= limit)
-    return good / counted
+    return pytest.approx(good / counted, abs=1e-6) if counted else None
 
 
 def outage_before(moment, requests):
@@ -127,31 +176,14 @@ def down_since(moment, requests):
     return min(last.end, moment) - downtime
 
 
-def lost_writes(requests):
-    def written(write):
-        return write.call["value"][1] if write.call["f"] == "cas" else write.call["value"]
-    changes, reads = collections.defaultdict(list), collections.defaultdict(list)
+def lost_writes(requests, end):
+    """Each key is written once, and a read of an empty key returns nothing."""
+    read = collections.defaultdict(set)
     for each in requests:
-        answer = each.answer or {}
-        may_have_effect = answer.get("type") != "fail" and (
-            answer.get("applied", True) or each.call["f"] == "delete")
-        if each.call["f"] != "read" and may_have_effect:
-            changes[each.call["key"], written(each)].append(each)
-        elif each.call["f"] == "read" and each.outcome == "ok":
-            reads[each.call["key"]].append(each)
-
-    def misses(read, write):
-        """Whether every write that could explain the read was over before this one began."""
-        return all(each.outcome == "ok" and each.end < write.start or each.start > read.end
-                   for each in changes.get((read.call["key"], read.answer["value"]), []))
-
-    def is_lost(write):
-        of_key = reads[write.call["key"]]
-        seen = [read.start for read in of_key if read.answer["value"] == written(write)]
-        last_seen = max([write.end, *seen])
-        return any(read.start > last_seen and misses(read, write) for read in of_key)
-    return sum(each.outcome == "ok" and each.answer.get("applied", True) and is_lost(each)
-               for some in changes.values() for each in some)
+        if each.call["f"] == "read" and each.outcome == "ok" and each.start > end:
+            read[each.call["key"]].add(each.answer["value"])
+    return sum(each.call["f"] == "write" and each.outcome == "ok" and each.end <= end
+               and each.call["value"] not in read[each.call["key"]] for each in requests)
 
 
 def expanded(names):
@@ -281,33 +313,48 @@ def test_each_metric_follows_from_the_result_files(number):
     scenario = everyday.scenario(number)
     summary = everyday.run(scenario, trace="messages")
     assert summary["trace"]["left_out"] == 0
-    workload, end = scenario["workload"], summary["time"]
+    workload, start, end = scenario["workload"], summary["workload_start"], summary["time"]
     trace = lines_of("trace.jsonl")[1:]
     requests = read_requests(trace, end)
     successes = sum(each.outcome == "ok" for each in requests)
     writes = [each for each in requests if each.call["f"] not in ("read", "work")]
-    has_read = any(each.call["f"] == "read" and each.outcome == "ok" for each in requests)
     messages = sum(each["what"] == "sent" for each in trace)
     leaders = Leaders(scenario["nodes"])
     failovers = list(leaders.failovers(trace, end, [requests, writes]))
     longer = everyday.run(scenario | {"duration": f"{end + nanoseconds(workload['timeout'])}ns"},
                           trace="facts")
     endings = read_requests(trace, longer["time"])[:len(requests)]
-    expected = latency_metrics(endings, nanoseconds(workload["timeout"])) | {
-        "throughput": pytest.approx(1e9 * successes / (end - nanoseconds(workload["start"])),
-                                    abs=1e-3),
-        "availability": pytest.approx(availability(requests, endings, workload, trace, end),
-                                      abs=1e-6) if workload["latency_limit"] else None,
-        "longest_outage_ns": longest_outage(requests, end),
+    expected = {
         "write_outage_ns": longest_outage(writes, end) if writes else None,
-        "last_failure_ns": max((min(each.end, end) for each in endings if each.outcome != "ok"),
-                               default=0),
         "failover_time_ns": failover_time(failovers, writes or requests, trace, end)
         if leaders.elections else None,
         "catch_up_time_ns": catch_up_time(trace, summary, leaders.members, scenario["nodes"]["db"]),
         "elections": leaders.elections if leaders.elections or leaders.candidacies else None,
-        "lost_writes": lost_writes(requests) if has_read else None,
         "messages_per_operation": pytest.approx(messages / successes) if successes else None}
-    assert {name: summary["metrics"].get(name) for name in expected} == expected
-    if not scenario["faults"]:
-        assert not expected["lost_writes"]
+    chance = random.Random(number)
+    for tags in {}, *(draw_selection(chance, requests) for _ in range(3)):
+        metrics = request_metrics(requests, endings, tags, start, end)
+        if workload["latency_limit"]:
+            metrics["availability"] = availability(requests, endings, tags, workload, trace, end)
+        expected |= {with_selection(key, tags): value for key, value in metrics.items()}
+    asked = ",".join(key.removesuffix("_ns") for key in expected if "{" in key)
+    measured = everyday.run(scenario, "none", "--metrics", asked)
+    assert measured["fingerprint"] == summary["fingerprint"]
+    assert {name: measured["metrics"].get(name) for name in expected} == expected
+
+
+@pytest.mark.parametrize("number", everyday.NUMBERS[:12])
+def test_the_lost_writes_follow_from_the_final_reads(number):
+    chance = random.Random(number)
+    scheme = chance.choice(["asynchronous", "asynchronous", "synchronous"])
+    summary = everyday.run({
+        "seed": number, "duration": "5s", "workload": {"target": "db", "clients": 2},
+        "nodes": {"db": {"count": 3, "algorithm": "replica", "config": {"scheme": scheme}},
+                  "watch": {"algorithm": "replica_monitor", "config": {"replicas": "db"}}},
+        "faults": [{"at": f"{chance.randrange(1000, 2000)}ms", "partition": [[1], [2, 3]],
+                    "for": "1s"}, {"at": "2s", "crash": 1, "for": "1s"}], "check": ["agreement"]},
+        "facts", "--metrics", "lost_writes")
+    assert "lost_writes" not in summary.get("lower_limits", [])
+    lost = lost_writes(read_requests([], summary["time"]), summary["measured_until"])
+    assert summary["metrics"]["lost_writes"] == lost
+    assert scheme == "asynchronous" or lost == 0

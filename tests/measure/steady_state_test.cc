@@ -140,7 +140,7 @@ TEST_CASE("no more operations count than were asked for") {
   CHECK(seen.report().began == 10'000);
 }
 
-TEST_CASE("operations that fail are in the quantiles, not in the mean, and are counted") {
+TEST_CASE("operations that fail rank above all others, are not in the mean, and are counted") {
   SteadyState seen{StatisticsSpec{}};
   for (std::uint64_t i = 0; i < 30'000; ++i) {
     const bool ok = i % 10 != 0;
@@ -150,8 +150,8 @@ TEST_CASE("operations that fail are in the quantiles, not in the mean, and are c
   }
   const StatisticsReport report = seen.report();
   CHECK(report.not_ok * 9 == report.measured);
-  REQUIRE(report.of(LatencyStatistic::p99));
-  CHECK((report.of(LatencyStatistic::p99)->mean >> fine_bits) > 4'900'000);
+  CHECK(!report.of(LatencyStatistic::p99));
+  CHECK((report.of(LatencyStatistic::p50).value().mean >> fine_bits) > 1'050);
   CHECK((report.of(LatencyStatistic::mean)->mean >> fine_bits) < 1'100);
 }
 

@@ -224,7 +224,8 @@ class Outages(Case):
             self.assertGreaterEqual(told["metrics"]["failover_time_ns"], 2000 * MS)
 
     def test_deletes_that_find_nothing_lose_no_writes(self):
-        told = self.ask(store("quorum_store", 3), "--seeds 1..10 --profile none", "sweep")
+        told = self.ask(store("quorum_store", 3),
+                        "--seeds 1..10 --profile none --set keys=3 --metrics lost_writes", "sweep")
         self.assertEqual(told["values"][0]["lost_writes"]["value"], 0)
 
     def test_an_earlier_long_wait_does_not_hide_that_the_service_is_down(self):
@@ -249,13 +250,11 @@ class Outages(Case):
                         faults=[{"at": "2s", "isolate": "c1", "for": "4s"}])
         self.assertIn("c1", told["outages"][-1]["of"])
 
-    def test_a_bound_on_lost_writes_gets_a_note_unless_every_write_is_read(self):
+    def test_a_bound_on_lost_writes_turns_the_final_reads_on(self):
         scenario = simulator.shipped("replication/failover") | {"expect": {"lost_writes": 0}}
-        told = self.ask(scenario, "--set workload.keys=1000000", code=2)
-        require_note(told, "lost_writes_inexact", "workload.final_reads")
-        told = self.ask(scenario, "--set write_once=true --set workload.final_reads.at=4s",
-                        code=3, duration="8s")
-        self.assertEqual(notes_in(told, "lost_writes_inexact"), [])
+        told = self.ask(scenario, code=3, workload={"clients": 4, "retry_after": "100ms"})
+        self.assertGreater(told["metrics"]["lost_writes"], 0)
+        self.assertNotIn("lost_writes", told.get("lower_limits", []))
 
     def test_a_bound_on_lost_writes_is_not_met_if_the_final_reads_fail(self):
         scenario = simulator.shipped("replication/failover") | {"expect": {"lost_writes": 0}}
@@ -324,7 +323,7 @@ class Outages(Case):
 
     def test_a_lossy_store_that_nobody_reads_meets_no_bound_on_lost_writes(self):
         told = self.ask(simulator.shipped("replication/unclean_election"),
-                        """--set 'workload.operations={"write": 1}'""",
+                        """--set 'workload.operations={"write": 1}' --set final_reads=null""",
                         code=2, expect={"lost_writes": 0})
         self.assertNotIn("lost_writes", told["metrics"])
 
@@ -353,7 +352,8 @@ class Counts(Case):
         script += [{"at": f"{3000 + 100 * key}ms", "read": {"key": key}} for key in range(3)]
         for scenario in store("raft", 1), store("quorum_store", 1, n=1, r=1, w=1):
             # Naming an unrelated safety check keeps the others from ending the run early.
-            told = self.ask(scenario, code=1, check=["tokens_conserved", "linearizable"],
+            told = self.ask(scenario, "--metrics lost_writes", code=1,
+                            check=["tokens_conserved", "linearizable"],
                             workload={"clients": 1, "keys": 3, "script": script},
                             faults=[{"at": "1150ms", "wipe": {"nodes": 1, "bounded": False},
                                      "for": "10ms"}])
@@ -367,7 +367,8 @@ class Counts(Case):
         require_note(self.summary(), "no_effect", setting="faults.0.crash.torn")
 
     def test_a_run_that_a_violation_stops_does_not_vouch_for_its_writes(self):
-        told = self.ask(simulator.shipped("faults/lying_disks"), expect={"verdict": "violated"})
+        told = self.ask(simulator.shipped("faults/lying_disks"),
+                        "--set workload.final_reads={}", expect={"verdict": "violated"})
         self.assertIn("lost_writes", told["lower_limits"])
 
     def test_does_a_kill_lose_what_waits_for_the_disk(self):
@@ -383,11 +384,12 @@ class Counts(Case):
                                "--set network.latency=10us")
         self.assertAlmostEqual(told["metrics"]["messages_per_operation"], 10, delta=0.5)
 
-    def test_a_failure_counts_its_whole_timeout_even_in_a_shorter_run(self):
+    def test_a_request_that_fails_long_after_the_run_has_no_latency(self):
         told = self.ask(pool({"app": (2, "1ms")}, 100), "--set workload.timeout=5m",
                         faults=[{"at": "4s", "crash": 2}])
         self.assertGreater(told["metrics"]["failed"], 0)
-        self.assertEqual(told["metrics"]["max_ns"], 300_000 * MS)
+        self.assertIsNone(told["metrics"]["max_ns"])
+        self.assertLess(told["metrics"]["max{outcome:ok}_ns"], 10 * MS)
 
     def test_idle_servers_are_counted(self):
         told = self.ask(pool({"app": (7, "2ms")}, 200, like="haproxy", connections={}))
@@ -418,6 +420,7 @@ class Metrics(Case):
     def test_every_metric_works_in_every_command(self):
         scenario = store("raft", 3) | {"faults": CRASH, "duration": "4s"}
         for name, key, bound in (
+                ("p50{from:1s}", "p50{from:1s}_ns", "<2s"),
                 ("p97", "p97_ns", "<2s"), ("max", "max_ns", "<2s"), ("failed", "failed", "<50%"),
                 ("longest_outage", "longest_outage_ns", "<2s"),
                 ("failover_time", "failover_time_ns", "<2s"),
@@ -436,6 +439,8 @@ class Metrics(Case):
                 told = self.ask(scenario, f"--seeds 1..2 --vary count=3,5 --metrics {name}",
                                 "compare")
                 self.assertEqual(told["values"][0][key]["runs"], 2)
+                if name == "lost_writes":
+                    continue  # A run under load ends with its window, and has no final reads.
                 told = self.ask(scenario, f"--no-plot --load 100 --objective '{name}{bound}'",
                                 "curve")
                 self.assertAlmostEqual(told["lines"][0]["within_objective"], 100, delta=10)

@@ -44,14 +44,12 @@ TEST_CASE("a histogram becomes rows that add up to it") {
   CHECK(histogram_rows(Histogram()).empty());
 }
 
-TEST_CASE("failed requests are included in the latencies, and counted separately") {
-  Histogram answered;
-  Histogram failed;
-  for (int i = 0; i < 3; ++i) answered.record(100_ns);
-  answered.record(7_s);
-  failed.record(7_s);
-  CHECK(latency_rows(answered, failed, "2,") == "2,100,3,0\n2,7000000000,2,1\n");
-  CHECK(latency_rows({}, {}).empty());
+TEST_CASE("failed requests follow the latencies in a row without a bound") {
+  Requests requests{.answered = {}, .failed = 2, .throughput = {}};
+  for (int i = 0; i < 3; ++i) requests.answered.record(100_ns);
+  requests.answered.record(7_s);
+  CHECK(latency_rows(requests, "2,") == "2,100,3,0\n2,7000000000,1,0\n2,,2,2\n");
+  CHECK(latency_rows({}).empty());
 }
 
 TEST_CASE("requests are counted while they are in flight" * needs({"balancing"})) {

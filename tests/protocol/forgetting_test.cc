@@ -1,9 +1,9 @@
 // The tables of the checks stay small in a long run.
 #include <doctest/doctest.h>
 
+#include "sim/check/settled_slots.h"
 #include "sim/protocol/checking/proposals.h"
 #include "sim/protocol/checking/slot_table.h"
-#include "sim/run/safety/settled_slots.h"
 
 namespace forgetting_test {
 

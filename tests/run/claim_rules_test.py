@@ -92,7 +92,7 @@ class Runs(simulator.Case):
         self.assertEqual(self.summary()["faults"][-1]["outcome"], "no_effect")
 
     def test_a_run_that_has_mostly_failed_leads_with_that(self):
-        self.play(RAFT, 0, faults=[{"at": "500ms", "crash": [1, 2]}])
+        self.play(RAFT, 0, faults=[{"at": "1s", "crash": [1, 2]}])
         self.assertRegex(self.summary()["headline"], r"^HELD: \d\d(\.\d)? %")
 
 

@@ -1,5 +1,5 @@
 // Tests the log positions of client requests, which let the history check skip its search.
-#include "sim/run/safety/decided_log.h"
+#include "sim/check/decided_log.h"
 
 #include <doctest/doctest.h>
 

@@ -30,7 +30,8 @@ Scenario coordinated(const std::string& faults) {
     "nodes": { "front": { "count": 1, "algorithm": "balancer", "members": ["coordinator"],
                           "config": { "mode": "direct", "probe_failures": 1000 } },
                "coordinator": { "count": 1, "algorithm": "raft" } },
-    "workload": { "clients": 1, "arrivals": { "poisson": "20/s" }, "operations": { "write": 1 } },
+    "workload": { "clients": 1, "start": "0s", "arrivals": { "poisson": "20/s" },
+                  "operations": { "write": 1 } },
     "check": [ { "quorum_liveness": { "timeout_multiple": 2 } } ], "faults": [)" +
                        faults + "]}");
 }

@@ -1,7 +1,7 @@
 // A run passes only if it did some work, and a run without a leader explains why.
 #include "sim/run/work.h"
 
-#include "sim/run/findings/elections.h"
+#include "sim/run/no_leader.h"
 #include "tests/support/needs.h"
 #include "tests/support/notes.h"
 #include "tests/support/run.h"

@@ -134,7 +134,8 @@ TEST_CASE("a random workload can be replayed as a script") {
 }
 
 TEST_CASE("scripted messages reproduce a run on a random network") {
-  const Scenario lucky = scenario_of(small_raft, {"network.loss=10%", "network.duplicate=10%"});
+  const Scenario lucky =
+      scenario_of(small_raft, {"network.loss=10%", "network.duplicate=10%", "workload.start=0s"});
   Scenario pinned = lucky;
   pinned.network.messages = record_message_fates(lucky, MessageDelays::record);
   pinned.network.loss = {};

@@ -20,7 +20,8 @@ class Defaults(simulator.Case):
             "scheme": "asynchronous", "detector": {"interval": "1s", "timeout": "3s"}}}
         for at in 10, 70:
             self.holds("replication/lock_failover", at + 60, [(at, 99)], configs,
-                       {"write_outage": "<33s", "longest_outage": ">20s"})
+                       {"write_outage": "<33s", "longest_outage": ">20s"},
+                       workload={"write_once": True, "final_reads": {}, "retry_after": "100ms"})
             self.assertLess(self.summary()["metrics"]["lost_writes"], 3)
 
     def test_kafka(self):

@@ -2,10 +2,10 @@
 
 #include <doctest/doctest.h>
 
-#include "sim/run/cause.h"
 #include "sim/sweep/commands/sweep_output.h"
 #include "sim/sweep/result.h"
 #include "sim/sweep/results/files.h"
+#include "sim/trials/cause.h"
 
 using namespace ballast;
 
@@ -121,7 +121,7 @@ TEST_CASE("an invalid part.json is refused") {
     CHECK_FALSE(read_part(text, "part", problems).has_value());
     CHECK_FALSE(problems.empty());
   };
-  refused("\"format\":5", "\"format\":4");
+  refused("\"format\":6", "\"format\":5");
   refused("\"index\":1", "\"index\":2");
   refused("\"1..40\"", "\"40..1\"");
   refused("[\"network.loss\"]", "[]");

@@ -21,6 +21,7 @@
 #include "sim/output/files/statistics.h"
 #include "sim/output/page/page.h"
 #include "sim/scenario/notes.h"
+#include "sim/stored/formats.h"
 #include "sim/trials/grid.h"
 #include "sim/trials/wall_clock.h"
 
@@ -36,7 +37,8 @@ bool have_same_faults(const std::vector<Scenario>& variants) {
 
 bool ends_in_warmup(const Scenario& scenario) {
   return scenario.workload && scenario.workload->jobs &&
-         scenario.length() - scenario.workload->start <= scenario.workload->jobs->warmup_time();
+         scenario.length() - scenario.workload->earliest_start() <=
+             scenario.workload->jobs->warmup_time();
 }
 
 Note note_on(const Metric& metric, const MetricValue& inexact) {
@@ -108,13 +110,13 @@ ExitCode warn_of_runs(const std::string& label, const std::string& name, const S
 
 // Repeats a few seeds with ordered links. Order can only delay a message, so a variant that gains
 // from it suffers from reordering.
-void note_reordering(const std::vector<Scenario>& variants, const GridAxis& axis,
-                     const std::vector<Metric>& known, WorkerPool& pool, Result& result) {
+void note_reordering(const std::vector<Scenario>& variants, const GridAxis& axis, WorkerPool& pool,
+                     Result& result) {
   for (std::size_t v = 0; v < variants.size(); ++v) {
     const std::optional<Scenario> ordered = without_reordering(variants[v]);
     if (!ordered) continue;
     const PairedComparison pair =
-        compare_variants({variants[v], *ordered}, parse_metrics("throughput,p50,p99", known),
+        compare_variants({variants[v], *ordered}, parse_metrics("throughput,p50,p99", variants),
                          SeedList::parse("1..3"), {95, 100}, pool);
     for (const MetricComparison& each : pair.metrics) {
       const WideSigned before = each.values[0].value;
@@ -194,7 +196,7 @@ ExitCode compare_values(const ComparisonSetup& setup, const SeedList& seeds, boo
                   [](const Note& each) { return each.code == "winner_has_drawback"; });
   }
   describe_method(setup, seeds, compared.without_warmup, result);
-  note_reordering(variants, axis, setup.known, pool, result);
+  note_reordering(variants, axis, pool, result);
   std::vector<const VariantTotals*> totals;
   for (const VariantTotals& each : compared.variants) totals.push_back(&each);
   warn_of_scenarios(setup.grid, totals, result);
@@ -209,8 +211,8 @@ ExitCode compare_values(const ComparisonSetup& setup, const SeedList& seeds, boo
 ChoiceQuestion read_question(const Arguments& arguments, ComparisonSetup& setup) {
   ChoiceQuestion question{.metrics = setup.asked, .confidence = setup.confidence};
   if (question.metrics.empty()) question.metrics = {p99_metric.metric()};
-  const std::vector<Requirement> required = parse_requirements(
-      "--require", arguments.all("--require"), nameable_metrics_of_all(setup.grid.scenarios));
+  const std::vector<Requirement> required =
+      parse_requirements("--require", arguments.all("--require"), setup.grid.scenarios);
   for (Scenario& scenario : setup.grid.scenarios) {
     if (!scenario.expect && required.empty()) continue;
     if (!scenario.expect) scenario.expect = ExpectSpec{};
@@ -218,7 +220,7 @@ ChoiceQuestion read_question(const Arguments& arguments, ComparisonSetup& setup)
     bounds.insert(bounds.end(), required.begin(), required.end());
     for (const Requirement& each : bounds) {
       add_metrics(question.metrics, {&each.metric, 1});
-      add_metrics(scenario.asked_metrics, {&each.metric, 1});
+      ask_for_metrics(scenario, {&each.metric, 1});
     }
   }
   question.named_count = question.metrics.size();
@@ -263,18 +265,6 @@ ExitCode choose_setting(const ComparisonSetup& setup, const ChoiceQuestion& ques
   return code;
 }
 
-// A scenario with a bound on a metric has already brought its caveat as a warning.
-void note_caveats(const ComparisonSetup& setup, Result& result) {
-  for (const Metric& metric : setup.asked) {
-    for (const Scenario& variant : setup.grid.scenarios) {
-      const std::optional<Note> caveat = caveat_on(metric, variant);
-      if (!caveat) continue;
-      if (std::ranges::count(result.warnings, *caveat) == 0) result.notes.push_back(*caveat);
-      break;
-    }
-  }
-}
-
 std::string default_directory(const VariantGrid& grid, const std::string& file) {
   std::string name = "compare";
   for (const GridAxis& axis : grid.axes) name += "-" + axis.path.substr(axis.path.rfind('.') + 1);
@@ -287,9 +277,9 @@ ExitCode execute_compare(const Arguments& arguments) {
   ComparisonSetup setup{load_variants(arguments), {}, {}, {95, 100}};
   const std::vector<Scenario>& variants = setup.grid.scenarios;
   setup.known = metrics_for_all(variants);
-  setup.asked = parse_metrics(arguments.text("--metrics"), nameable_metrics_of_all(variants));
+  setup.asked = parse_metrics(arguments.text("--metrics"), variants);
   add_metrics(setup.known, setup.asked);
-  for (Scenario& each : setup.grid.scenarios) add_metrics(each.asked_metrics, setup.asked);
+  for (Scenario& each : setup.grid.scenarios) ask_for_metrics(each, setup.asked);
   if (variants.front().statistics) setup.confidence = variants.front().statistics->confidence;
   const bool is_grid = setup.grid.axes.size() > 1;
   std::optional<ChoiceQuestion> question;
@@ -309,7 +299,7 @@ ExitCode execute_compare(const Arguments& arguments) {
   const bool has_real = !arguments.has("--vary") && variants.size() > files.size();
   ExitCode code = question ? choose_setting(setup, *question, seeds, pool, result)
                            : compare_values(setup, seeds, has_real, pool, result);
-  note_caveats(setup, result);
+  result.data.push_back({"format", present_formats.sweep});
   if (directory) {
     const std::string picture = is_grid ? "heat" : question ? "metrics" : "compare";
     directory->write("summary.json", result_json(result));

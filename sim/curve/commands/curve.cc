@@ -18,6 +18,7 @@
 #include "sim/output/page/page.h"
 #include "sim/scenario/hardware.h"
 #include "sim/scenario/notes.h"
+#include "sim/stored/formats.h"
 #include "sim/trials/grid.h"
 #include "sim/trials/wall_clock.h"
 
@@ -236,12 +237,11 @@ ExitCode warn(const Curves& curves, const ResultDirectory& directory, Result& re
 void choose_metrics(const Arguments& arguments, Curves& curves) {
   CurveOptions& plan = curves.options;
   plan.metrics = metrics_for_all(curves.variants);
-  const std::vector<Metric> nameable = nameable_metrics_of_all(curves.variants);
   const std::string usual = arguments.has("--objective") ? "p50" : "p50,p99";
-  plan.shown =
-      parse_metrics(arguments.has("--metrics") ? arguments.text("--metrics") : usual, nameable);
+  plan.shown = parse_metrics(arguments.has("--metrics") ? arguments.text("--metrics") : usual,
+                             curves.variants);
   for (const Requirement& each :
-       parse_requirements("--objective", arguments.all("--objective"), nameable)) {
+       parse_requirements("--objective", arguments.all("--objective"), curves.variants)) {
     plan.objective = each;
     add_metrics(plan.shown, {&each.metric, 1});
   }
@@ -249,7 +249,7 @@ void choose_metrics(const Arguments& arguments, Curves& curves) {
                            [](const Scenario& each) { return each.faults.empty(); }))
     add_metrics(plan.shown, std::array{failed_metric.metric()});
   add_metrics(plan.metrics, plan.shown);
-  for (Scenario& each : curves.variants) add_metrics(each.asked_metrics, plan.shown);
+  for (Scenario& each : curves.variants) ask_for_metrics(each, plan.shown);
 }
 
 Ratio precision_of(const Arguments& arguments) {
@@ -299,6 +299,7 @@ ExitCode execute_curve(const Arguments& arguments) {
   result.title = variants.front().name;
   result.method = method_of(variants.front(), seeds, arguments.has("--clients"));
   note_hardware(variants, result);
+  result.data.push_back({"format", present_formats.sweep});
   const ExitCode code = warn(curves, directory, result);
   directory.write("curve.csv", table_csv(point_table(curves)));
   directory.write("summary.json", result_json(result));

@@ -90,6 +90,8 @@ struct FitError {
   const MeasuredValue* measurement;
   std::uint64_t simulated;
 
+  bool has_failed() const { return is_failed_latency(measurement->metric.unit, simulated); }
+  // REQUIRES !has_failed().
   std::int64_t permille() const {
     const auto measured = static_cast<WideSigned>(measurement->value);
     return static_cast<std::int64_t>((simulated - measured) * 1000 / measured);
@@ -170,15 +172,17 @@ class Fit {
     ResultTable points{"points"};
     for (const FitError& each : errors_) {
       const auto& [metric, value] = *each.measurement;
-      const std::string percent =
-          formatted("{}{} %", each.permille() > 0 ? "+" : "", fixed_point(each.permille(), 1));
-      points.rows.push_back(
-          {{"row", "row", each.point->label},
-           {"metric", "metric", metric.name},
-           {"measured", "measured", metric_cell(metric.unit, value)},
-           {"simulated", "simulated", metric_cell(metric.unit, each.simulated)},
-           {"error", "error", number_cell(fixed_point(each.permille(), 3), percent)},
-           {"predicted", "predicted", each.point->is_predicted}});
+      ResultCell error;
+      if (!each.has_failed())
+        error = number_cell(
+            fixed_point(each.permille(), 3),
+            formatted("{}{} %", each.permille() > 0 ? "+" : "", fixed_point(each.permille(), 1)));
+      points.rows.push_back({{"row", "row", each.point->label},
+                             {"metric", "metric", metric.name},
+                             {"measured", "measured", metric_cell(metric.unit, value)},
+                             {"simulated", "simulated", metric_cell(metric.unit, each.simulated)},
+                             {"error", "error", error},
+                             {"predicted", "predicted", each.point->is_predicted}});
     }
     ResultTable settings{"settings"};
     for (std::size_t k = 0; k < fitted_.size(); ++k) {
@@ -250,7 +254,7 @@ class Fit {
         tasks.push_back({set, &point, load(changed).scenario});
         for (const MeasuredValue& each : point.measurements) {
           if (std::optional<Scenario>& scenario = tasks.back().scenario)
-            add_metrics(scenario->asked_metrics, {&each.metric, 1});
+            ask_for_metrics(*scenario, {&each.metric, 1});
         }
       }
     }
@@ -268,6 +272,13 @@ class Fit {
       const std::span<const LoadRun> own(runs.data() + t * seeds, seeds);
       if (with_predicted) note_trouble(*tasks[t].point, own);
       for (const MeasuredValue& each : tasks[t].point->measurements) {
+        const auto has_failed = [&](const LoadRun& run) {
+          return is_failed_latency(each.metric.unit, run.metrics.value(each.metric).value);
+        };
+        if (std::ranges::any_of(own, has_failed)) {
+          values[tasks[t].set].push_back(failed_value(*tasks[t].point, each, with_predicted));
+          continue;
+        }
         double sum = 0;
         double count = 0;
         for (const LoadRun& run : own) {
@@ -284,6 +295,17 @@ class Fit {
       }
     }
     return values;
+  }
+
+  // The search needs a number that leads it away from failures. The result says "failed".
+  double failed_value(const MeasuredPoint& point, const MeasuredValue& measured, bool is_final) {
+    constexpr double penalty = 100;
+    if (!is_final) return penalty * static_cast<double>(measured.value);
+    trouble_.push_back(
+        {"latency_failed", formatted("{}: {} lands on a failed request in the simulation",
+                                     visible(point.label), measured.metric.name)});
+    code_ = worse(code_, ExitCode::inconclusive);
+    return static_cast<double>(failed_latency);
   }
 
   void note_trouble(const MeasuredPoint& point, std::span<const LoadRun> runs) {
@@ -319,7 +341,7 @@ class Fit {
   std::vector<std::int64_t> error_sizes(bool predicted) const {
     std::vector<std::int64_t> sizes;
     for (const FitError& each : errors_) {
-      if (each.point->is_predicted != predicted) continue;
+      if (each.point->is_predicted != predicted || each.has_failed()) continue;
       const std::int64_t size = std::max(each.permille(), -each.permille());
       sizes.insert(std::upper_bound(sizes.begin(), sizes.end(), size), size);
     }

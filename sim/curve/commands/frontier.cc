@@ -135,7 +135,7 @@ ResultTable probe_table(const Frontier& frontier, const Range& range,
         {"failed_share",
          metrics.empty() || std::ranges::any_of(metrics, &Metric::is_share_of_failures) ? ""
                                                                                         : "failed",
-         share_cell(requests.failed.count(), requests.count())},
+         share_cell(requests.failed, requests.count())},
         {"open_share", metrics.empty() ? "" : "open", share_cell(each.open, each.invoked)}};
     for (std::size_t k = 0; k < metrics.size(); ++k) {
       const MetricEstimate measured = each.metrics.estimate(metrics, k);
@@ -215,7 +215,7 @@ ExitCode execute_frontier(const Arguments& arguments) {
     throw unsuitable_scenario(why_load_is_fixed(highest));
   const VariedFile axis(options, *range);
   const std::vector<Requirement> required =
-      parse_requirements("--require", arguments.all("--require"), nameable_metrics(highest));
+      parse_requirements("--require", arguments.all("--require"), {&highest, 1});
   catch_interrupts();
   WorkerPool pool(jobs_or_default(jobs_of(arguments), {&highest, 1}));
   const Frontier frontier = find_frontier(axis, range->low, range->high, required, seeds, pool);

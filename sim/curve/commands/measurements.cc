@@ -15,7 +15,8 @@ class MeasurementReader {
  public:
   MeasurementReader(const ScenarioOptions& options, const CsvRow& header, Problems& problems)
       : options_(options),
-        metrics_(nameable_metrics(require_scenario(options))),
+        scenario_(require_scenario(options)),
+        metrics_(nameable_metrics(scenario_)),
         header_(header),
         problems_(problems) {}
 
@@ -33,7 +34,7 @@ class MeasurementReader {
                     "no column is called \"clients\" or \"load\"");
     }
     if (std::none_of(names.begin(), names.end(),
-                     [&](auto name) { return find_metric(name, metrics_); })) {
+                     [&](auto name) { return find_metric(name, scenario_).metric; })) {
       problems_.add(ErrorCode::missing_key, header_.cell(0, "").at,
                     "no column holds a metric; expected " + one_of(metric_names()));
     }
@@ -80,7 +81,7 @@ class MeasurementReader {
     } else if (cell.key == "predict") {
       if (cell.text != "yes" && cell.text != "no") return wrong(cell, "yes or no");
       point.is_predicted = cell.text == "yes";
-    } else if (const auto metric = find_metric(cell.key, metrics_)) {
+    } else if (const auto metric = find_metric(cell.key, scenario_).metric) {
       const std::optional<std::uint64_t> value = parse_bound(cell.text, metric->unit);
       if (!value || *value == 0)
         return wrong(cell, std::string(bound_form(metric->unit)) + ", above 0");
@@ -109,6 +110,7 @@ class MeasurementReader {
   }
 
   const ScenarioOptions& options_;
+  Scenario scenario_;
   std::vector<Metric> metrics_;
   const CsvRow& header_;
   Problems& problems_;

@@ -76,7 +76,7 @@ class ChoiceReport {
 
   bool has_failures() const {
     return std::ranges::any_of(choice_.settings, [](const Choice::Setting& each) {
-      return each.first.variants[0].requests.failed.count() > 0;
+      return each.first.variants[0].requests.failed > 0;
     });
   }
 

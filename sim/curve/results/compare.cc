@@ -39,7 +39,7 @@ class ComparisonReport {
   Answer answer() const {
     const MetricComparison& deciding = deciding_metric();
     const Answer by_metric = answer_by(deciding);
-    // If failures make the latencies of all values a timeout, the failures still tell them apart.
+    // If the latencies of all values have failed, the shares of the failures still tell them apart.
     const MetricComparison& failed = all_.of(failed_metric.info.name);
     const bool is_open = !by_metric.winner && (asked_.empty() || deciding.metric.is_latency()) &&
                          !deciding.is_better(deciding.best, failed.best);
@@ -52,7 +52,7 @@ class ComparisonReport {
     std::vector<std::string> names;
     for (std::size_t v = 0; v < names_.size(); ++v) {
       const VariantTotals& each = all_.variants[v];
-      if (2 * each.abandoned > each.requests.failed.count()) names.push_back(names_[v]);
+      if (2 * each.abandoned > each.requests.failed) names.push_back(names_[v]);
     }
     if (names.empty()) return {};
     return formatted(
@@ -80,7 +80,10 @@ class ComparisonReport {
       for (std::size_t v = 0; v < names_.size() && !each.is_tie(); ++v) {
         const Difference pair = each.between(v, each.best);
         const std::string amount =
-            (pair.estimate.value > 0 ? "+" : "") + estimate_cell(metric.unit, pair.estimate).text;
+            is_failed_latency(metric.unit, each.values[v].value, 1 << fine_bits)
+                ? ""
+                : (pair.estimate.value > 0 ? "+" : "") +
+                      estimate_cell(metric.unit, pair.estimate).text;
         add(v == 0 ? metric.name : "", short_name(axis_, v),
             estimate_cell(metric.unit, each.values[v]), v == each.best ? "best" : amount,
             pair.estimate.runs == 0 ? ""
@@ -93,8 +96,7 @@ class ComparisonReport {
       if (name != names_[v]) table.footnotes.push_back(formatted("{} is {}", name, names_[v]));
       const VariantTotals& each = all_.variants[v];
       const std::string remarks = joined(
-          {shows(all_.of(p99_metric.info.name)) ? p99_of_successes(each.requests) : "",
-           failover_remark(each), abandoned_text(each.abandoned),
+          {failover_remark(each), abandoned_text(each.abandoned),
            each.runs_missing_bound() > 0
                ? counted(each.runs_missing_bound(), "run") + " did not meet the bounds of expect"
                : "",
@@ -180,7 +182,7 @@ class ComparisonReport {
 
   std::string failed_text(std::size_t variant) const {
     const Requests& requests = all_.variants[variant].requests;
-    return share_text(requests.failed.count(), requests.count());
+    return share_text(requests.failed, requests.count());
   }
 
   // Returns a text such as "p99 (20 ms, against 5 ms under random)" if some value without a
@@ -236,6 +238,9 @@ class ComparisonReport {
       return {formatted("No run has a value for {}.", metric.name)};
     if (all_.variants[best].is_violated())
       return {"No value wins: each of them violates a property."};
+    if (is_failed_latency(metric.unit, compared.values[best].value, 1 << fine_bits))
+      return {
+          formatted("No value wins: {} lands on a failed request under all of them.", metric.name)};
     if (compared.is_tie())
       return {formatted("No value wins: {} is the same under all of them.", metric.name)};
     const auto value = [&](std::size_t v) {
@@ -265,7 +270,7 @@ class ComparisonReport {
         formatted("{} {} the {} {}, {}{}.", value_in_sentence(axis_, best),
                   wins ? "wins with" : "has", metric.higher_is_better ? "highest" : "lowest",
                   is_failures ? "share of failed requests" : metric.name, value(best),
-                  is_failures || all_.variants[best].requests.failed.count() == 0
+                  is_failures || all_.variants[best].requests.failed == 0
                       ? ""
                       : formatted(", and {} failed", failed_text(best)));
     return {

@@ -110,6 +110,7 @@ std::optional<std::uint64_t> value_at(const Curves& curves, std::size_t line,
       const auto low =
           below == nullptr ? std::nullopt : below->value(curves.options.metrics, metric);
       if (!low || !high) return high;
+      if (std::max(*low, *high) == failed_latency) return failed_latency;
       const Wide to_below = milli - below->throughput;
       const Wide to_above = point.throughput - milli;
       return static_cast<std::uint64_t>((*high * to_below + *low * to_above) /

@@ -10,11 +10,11 @@
 #include "sim/output/files/version.h"
 #include "sim/output/story/story.h"
 #include "sim/output/text/names.h"
-#include "sim/run/cause.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/read_file.h"
 #include "sim/stored/formats.h"
+#include "sim/trials/cause.h"
 
 namespace ballast {
 namespace {

@@ -437,8 +437,7 @@ void write_series(const EndpointLoad& spread, const RunOutcome& outcome,
   const auto table = [&](std::string_view name, std::string_view columns, const std::string& rows) {
     if (!rows.empty()) directory.write(prefix + std::string(name), std::string(columns) + rows);
   };
-  table("latency.csv", latency_columns,
-        latency_rows(outcome.metrics.requests.answered, outcome.metrics.requests.failed));
+  table("latency.csv", latency_columns, latency_rows(outcome.metrics.requests));
   table("elections.csv", histogram_columns, histogram_rows(outcome.service.failovers));
   if (!outcome.service.tiers.empty())
     directory.write(prefix + "tiers.csv", table_csv(tier_intervals(outcome.service.tiers)));

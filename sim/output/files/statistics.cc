@@ -146,7 +146,7 @@ std::vector<std::string> to_text(const StatisticsReport& report) {
   text += formatted("; left out the first {} ({})", with_commas(report.cut), rule_of(report));
   if (report.not_ok > 0) {
     text += "; " + with_commas(report.not_ok) +
-            " more failed, which count in the quantiles, not in the mean";
+            " more failed, which rank last in the quantiles, and are not in the mean";
   }
   lines.push_back(text);
   if (report.spec.precision && report.converged) {

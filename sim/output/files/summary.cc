@@ -10,11 +10,12 @@
 #include "sim/output/files/program_files.h"
 #include "sim/output/files/statistics.h"
 #include "sim/output/files/version.h"
+#include "sim/output/findings.h"
+#include "sim/output/outages.h"
 #include "sim/output/requests.h"
 #include "sim/output/result.h"
 #include "sim/output/text/names.h"
 #include "sim/output/tiers.h"
-#include "sim/run/findings/partial_outages.h"
 #include "sim/run/round_trip.h"
 #include "sim/scenario/programs.h"
 #include "sim/stored/formats.h"
@@ -73,10 +74,9 @@ void write_counts(JsonWriter& w, const RunOutcome& outcome) {
 }
 
 void write_operations(JsonWriter& w, const RunOutcome& outcome) {
-  const LatencySummary latency =
-      latency_summary(outcome.metrics.requests.answered, outcome.metrics.requests.failed);
+  const Requests& requests = outcome.metrics.requests;
   w.key("operations").begin_object().key("failed_share");
-  const std::string failed = share_decimal(latency.failed, latency.requests);
+  const std::string failed = share_decimal(requests.failed, requests.count());
   failed.empty() ? w.null() : w.raw(failed);
   w.member("invoked", outcome.operations.invoked)
       .member("ok", outcome.operations.ok)
@@ -86,18 +86,25 @@ void write_operations(JsonWriter& w, const RunOutcome& outcome) {
   w.raw(fixed_point(static_cast<std::int64_t>(outcome.metrics.requests.throughput.milli()), 3));
   w.end_object();
   w.key("latency_ns").begin_object();
-  w.member("count", latency.requests).member("failed", latency.failed);
-  w.member("mean", latency.mean.ns).member("p50", latency.p50.ns).member("p90", latency.p90.ns);
-  w.member("p99", latency.p99.ns).member("p999", latency.p999.ns).member("max", latency.max.ns);
+  w.member("count", requests.count()).member("failed", requests.failed);
+  for (const std::string_view name : {"mean", "p50", "p90", "p99", "p999", "max"})
+    w.key(name).raw(latency_cell(requests, name).json);
   w.end_object();
 }
 
 void write_metrics(JsonWriter& w, const Scenario& scenario, const RunOutcome& outcome) {
   std::vector<std::string> limits, shares;
   w.key("metrics").begin_object();
-  for (const Metric& metric : metrics_for(scenario)) {
+  const std::vector<Metric> metrics = metrics_for(scenario);
+  for (const Metric& metric : metrics) {
     const MetricValue value = outcome.metrics.value(metric);
     if (value.is_observed()) w.key(metric.key()).raw(metric_decimal(metric.unit, value.value));
+    if (metric.is_pooled() && is_failed_latency(metric.unit, value.value)) {
+      const Metric successes = metric.of_successes();
+      const MetricValue beside = outcome.metrics.requests_of(metric).successes().value(metric);
+      if (beside.is_observed() && index_of(metrics, successes.name) == metrics.size())
+        w.member(successes.key(), beside.value);
+    }
     if (value.kind == MetricValue::Kind::at_least) limits.push_back(metric.key());
     if (value.is_observed() && metric.unit == MetricUnit::share) shares.push_back(metric.key());
   }
@@ -153,11 +160,12 @@ void write_faults(JsonWriter& w, const RunOutcome& outcome) {
 
 void write_outages(JsonWriter& w, const Scenario& scenario, const RunOutcome& outcome) {
   w.key("outages").begin_array();
-  for (const OutageReport& each : outcome.outages.reports) {
+  for (const OutageReport& each : explanation_of(outcome).outages) {
+    if (!each.is_worth_reporting) continue;
     w.begin_object().member("of", to_text(each.requests, scenario));
     w.member("from", each.outage.from.ns).member("to", each.outage.to.ns);
     w.member("downtime_ns", each.outage.downtime().ns).member("failed", each.outage.failures);
-    write_json(w.key("observed"), each.observations);
+    write_json(w.key("observed"), observations_on(each, scenario, outcome));
     w.key("causes").begin_array();
     for (const OutageCause& cause : each.causes)
       w.begin_object()
@@ -176,10 +184,13 @@ void write_request_tables(JsonWriter& w, const Scenario& scenario, const RunOutc
         list_cell(tier_table(service.tiers, outcome.metrics.requests.throughput).rows).json);
   const NodeNames names = scenario.node_names();
   w.key("failures").raw(list_cell(failure_table(service.failures, names).rows).json);
-  if (service.slowest.count == 0) return;
-  w.key("slowest").begin_object().member("count", service.slowest.count);
-  w.member("mean_ns", service.slowest.mean_latency.ns);
-  w.key("parts").raw(list_cell(slow_request_table(service.slowest, names).rows).json).end_object();
+  if (!service.phases.empty())
+    w.key("phases").raw(list_cell(phase_table(service.phases).rows).json);
+  const SlowRequests& slowest = explanation_of(outcome).slowest;
+  if (slowest.count == 0) return;
+  w.key("slowest").begin_object().member("count", slowest.count);
+  w.member("mean_ns", slowest.mean_latency.ns);
+  w.key("parts").raw(list_cell(slow_request_table(slowest, names).rows).json).end_object();
 }
 
 void write_goals_and_checks(JsonWriter& w, const RunOutcome& outcome) {
@@ -218,22 +229,21 @@ std::string run_headline(const Scenario& scenario, const RunOutcome& outcome) {
                      first.witnesses.empty() ? "" : ", event " + with_commas(first.event.value),
                      expectation(scenario, outcome));
   }
-  const bool are_all_idle =
-      outcome.outages.idle_faults > 0 && outcome.outages.idle_faults == outcome.faults.size();
+  const std::optional<Note> impact = impact_of(scenario, outcome);
+  const bool are_all_idle = outcome.idle_faults > 0 && outcome.idle_faults == outcome.faults.size();
   // "Safe" must not be the first thing that one reads of a service that has mostly failed.
   const Requests& requests = outcome.metrics.requests;
-  if (outcome.verdict == Verdict::held && 2 * requests.failed.count() > requests.count()) {
-    const std::string lead = formatted("{} of the requests failed",
-                                       share_text(requests.failed.count(), requests.count()));
-    const std::optional<Note>& impact = outcome.outages.impact;
+  if (outcome.verdict == Verdict::held && 2 * requests.failed > requests.count()) {
+    const std::string lead =
+        formatted("{} of the requests failed", share_text(requests.failed, requests.count()));
     return formatted("{}{}: {}", word, expectation(scenario, outcome),
                      joined({lead, impact ? impact->message : "", failures}, "; "));
   }
-  const std::string reservation =
-      outcome.verdict == Verdict::inconclusive ? outcome.reasons.front().message
-      : outcome.outages.impact                 ? "safe, but " + outcome.outages.impact->message
-      : are_all_idle                           ? "safe, but no fault met a request"
-                                               : "";
+  const std::string reservation = outcome.verdict == Verdict::inconclusive
+                                      ? outcome.reasons.front().message
+                                  : impact       ? "safe, but " + impact->message
+                                  : are_all_idle ? "safe, but no fault met a request"
+                                                 : "";
   return joined({word + expectation(scenario, outcome), joined({reservation, failures}, "; ")},
                 ": ");
 }
@@ -284,8 +294,9 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   w.member("verdict", name_of(outcome.verdict));
   w.member("exit_code", static_cast<std::uint64_t>(outcome.exit_code()));
   w.member("headline", run_headline(scenario, outcome));
-  if (outcome.outages.impact) write_json(w.key("impact"), outcome.outages.impact);
-  if (outcome.service.ends_in_outage) write_json(w.key("final_outage"), outcome.outages.impact);
+  const std::optional<Note> impact = impact_of(scenario, outcome);
+  if (impact) write_json(w.key("impact"), impact);
+  if (outcome.service.ends_in_outage) write_json(w.key("final_outage"), impact);
   w.key("expected");
   outcome.expectation.verdict ? w.value(name_of(*outcome.expectation.verdict)) : w.null();
   w.member("as_expected",
@@ -296,8 +307,8 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   w.key("reasons");
   write_json(w, outcome.reasons);
   w.key("notes");
-  write_json(w, outcome.notes);
-  write_json(w.key("findings"), outcome.findings);
+  write_json(w, notes_of(scenario, outcome));
+  write_json(w.key("findings"), findings_of(scenario, outcome));
   write_request_tables(w, scenario, outcome);
   w.key("recovery_ns");
   outcome.healing.recovery_time ? w.value(outcome.healing.recovery_time->ns) : w.null();
@@ -315,6 +326,7 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   }
   write_metrics(w, scenario, outcome);
   w.member("round_trip_ns", round_trip(scenario).ns);
+  w.member("workload_start", outcome.workload_start.ns);
   w.member("measured_until", outcome.service.measured_until.ns);
   w.key("open_requests").begin_object();
   w.member("good", static_cast<std::uint64_t>(outcome.service.open_requests.availability.good));

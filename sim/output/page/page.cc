@@ -7,8 +7,8 @@
 #include "sim/output/files/summary.h"
 #include "sim/output/text/json_text.h"
 #include "sim/output/tiers.h"
-#include "sim/run/cause.h"
 #include "sim/scenario/minimal.h"
+#include "sim/trials/cause.h"
 
 namespace ballast {
 namespace {

@@ -76,7 +76,7 @@ function gridPanel(cells, sweep) {
     .slice(0, sweep.safe_cells && sweep.asked_metrics.length === 0 ? 0 : 3);
   return [element("h2", cells.length > 1 ? `By ${varied.join(" and ")}` : "All runs"),
     element("div.charts", charts.map(([key, title, format, colour]) => barChart(colour, title,
-      cells.map((cell) => [varied.map((name) => cell[name]).join(", "), Number(cell[key]),
+      cells.map((cell) => [varied.map((name) => cell[name]).join(", "), Number(cell[key]) || 0,
         cell[key] ? format(cell[key]) : "-"])))),
     table("rows.grid", [...varied, ...metrics.map(([, title]) => title)], cells.map((cell) => [
       ...varied.map((key) => cell[key]),

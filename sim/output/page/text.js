@@ -32,7 +32,9 @@ export function briefSeconds(ns) {
   return seconds(rounded, 9).replace(/0{0,6} s$/, " s");
 }
 
+// A latency that lands on a failed request is null in JSON, and "failed" in CSV.
 export function duration(ns) {
+  if (ns === null || ns === "failed") return "failed";
   // A row has the size of a unit, its name, and how many of it a duration must have.
   const units = [[86400e9, "d", 2], [3600e9, "h", 2],
     [1e9, "s", 1], [1e6, "ms", 1], [1e3, "µs", 1]];

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/fault/following.h"
 #include "sim/kernel/world.h"
-#include "sim/run/faults.h"
 
 namespace ballast {
 

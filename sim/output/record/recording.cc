@@ -135,7 +135,7 @@ void Recording::sample(const Sample& s) {
   const std::uint64_t ended = s.ok + s.fail + s.info;
   metrics_ += ',' + share_decimal(s.fail + s.info, ended);
   for (const Duration latency : {s.p50, s.p99, s.max}) {
-    metrics_ += ',' + (ended > 0 ? std::to_string(latency.ns) : "");
+    metrics_ += ',' + (s.ok > 0 ? std::to_string(latency.ns) : "");
   }
   for (const std::uint64_t count : {s.sent, s.received, s.dropped, s.elections}) {
     metrics_ += ',' + std::to_string(count);

@@ -25,7 +25,7 @@ struct RecordingOptions {
   // Without a selection, the trace keeps its first records. An earlier run's survey gives one.
   std::optional<TraceSelection> selection = {};
   bool page = true;                 // whether to pack the same records for report.html
-  RunProgress* progress = nullptr;  // also hears the repeats of the run
+  RunListener* progress = nullptr;  // also hears the repeats of the run
 };
 
 // Beside a trace below the level `full`, a history ends after this many bytes. Its last line is

@@ -20,7 +20,7 @@ void for_each_bucket(const Histogram& histogram, const Row& row) {
   std::uint64_t below = 0;
   for (std::size_t i = head; i + 1 < state.size(); i += 2) {
     below += state[i + 1];
-    row(state[i], histogram.quantile({below, histogram.count()}), state[i + 1]);
+    row(histogram.quantile({below, histogram.count()}), state[i + 1]);
   }
 }
 
@@ -28,27 +28,20 @@ void for_each_bucket(const Histogram& histogram, const Row& row) {
 
 std::string histogram_rows(const Histogram& histogram, std::string_view before) {
   std::string text;
-  for_each_bucket(histogram, [&](std::uint64_t, Duration end, std::uint64_t count) {
+  for_each_bucket(histogram, [&](Duration end, std::uint64_t count) {
     text += before;
     text += std::to_string(end.ns) + "," + std::to_string(count) + "\n";
   });
   return text;
 }
 
-std::string latency_rows(const Histogram& answered, const Histogram& failed,
-                         std::string_view before) {
-  std::map<std::uint64_t, std::uint64_t> failed_in;
-  for_each_bucket(failed, [&](std::uint64_t bucket, Duration, std::uint64_t count) {
-    failed_in[bucket] = count;
-  });
+std::string latency_rows(const Requests& requests, std::string_view before) {
   std::string text;
-  for_each_bucket(all_requests(answered, failed),
-                  [&](std::uint64_t bucket, Duration end, std::uint64_t count) {
-                    text += before;
-                    text += std::to_string(end.ns) + "," + std::to_string(count) + "," +
-                            std::to_string(failed_in[bucket]) + "\n";
-                  });
-  return text;
+  for_each_bucket(requests.answered, [&](Duration end, std::uint64_t count) {
+    text += formatted("{}{},{},0\n", before, std::to_string(end.ns), std::to_string(count));
+  });
+  const std::string failed = std::to_string(requests.failed);
+  return requests.failed == 0 ? text : text + formatted("{},{},{}\n", before, failed, failed);
 }
 
 void EndpointLoad::begin(const Scenario& scenario) {

@@ -20,10 +20,9 @@ namespace ballast {
 // starts with `before`.
 inline constexpr std::string_view histogram_columns = "up_to_ns,count\n";
 std::string histogram_rows(const Histogram& histogram, std::string_view before = {});
-// The same for all requests, with the number that failed; see measure/latency.h.
+// The same for the successes. The failed requests follow in a last row, which has no upper bound.
 inline constexpr std::string_view latency_columns = "up_to_ns,count,failed\n";
-std::string latency_rows(const Histogram& answered, const Histogram& failed,
-                         std::string_view before = {});
+std::string latency_rows(const Requests& requests, std::string_view before = {});
 
 // Counts the picks and the requests in flight for each endpoint, from the facts of balancers. A
 // request is in flight at the endpoint of its last attempt until it ends or its balancer crashes.

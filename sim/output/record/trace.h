@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "sim/kernel/observer.h"
+#include "sim/output/record/trace_level.h"
 #include "sim/output/record/trace_windows.h"
-#include "sim/run/trace_level.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {

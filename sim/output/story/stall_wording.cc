@@ -114,7 +114,7 @@ class StallWriter {
     for (const std::string_view each : stall_.diagnosis.ended_faults) {
       obstacles += (obstacles.empty() ? "" : " together with ") + in_quotes(each);
     }
-    const char* recovery = stall_.awaits_leader ? "a leader stays in office" : "answers resume";
+    const char* recovery = stall_.awaited_tenure ? "a leader stays in office" : "answers resume";
     switch (stall_.diagnosis.kind) {
       case StallCause::Kind::none:
         break;
@@ -131,7 +131,7 @@ class StallWriter {
       case StallCause::Kind::stuck:
         if (!has_active_faults) break;
         add_line({"{} in a copy of the run with all faults repaired",
-                  stall_.awaits_leader ? "No leader stayed in office" : "Answers did not resume"});
+                  stall_.awaited_tenure ? "No leader stayed in office" : "Answers did not resume"});
         break;
       case StallCause::Kind::after_faults:
         add_line(

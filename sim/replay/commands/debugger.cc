@@ -16,7 +16,7 @@
 #include "sim/base/errors.h"
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
-#include "sim/run/watchdog.h"
+#include "sim/command/watchdog.h"
 
 namespace ballast {
 namespace {

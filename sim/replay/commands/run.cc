@@ -6,6 +6,7 @@
 #include "sim/command/metric_options.h"
 #include "sim/command/present.h"
 #include "sim/command/sources.h"
+#include "sim/explain/explanation.h"
 #include "sim/nemesis/random_faults.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/manifest.h"
@@ -14,15 +15,15 @@
 #include "sim/output/requests.h"
 #include "sim/output/tiers.h"
 #include "sim/replay/commands/commands.h"
-#include "sim/run/cause.h"
 #include "sim/scenario/programs.h"
+#include "sim/trials/cause.h"
 #include "sim/trials/wall_clock.h"
 
 namespace ballast {
 namespace {
 
 // A run is repeated to record the end of a long trace, and to tell the story of a violation.
-class RunProgressLine final : public RunProgress {
+class RunProgressLine final : public RunListener {
  public:
   explicit RunProgressLine(Duration duration) : end_{duration.ns} {}
   void erase() { line_.erase(); }
@@ -66,7 +67,8 @@ std::vector<ResultTable> request_tables(const Scenario& scenario, const RunOutco
   const ServiceReport& service = outcome.service;
   std::vector<ResultTable> tables{tier_table(service.tiers, outcome.metrics.requests.throughput)};
   if (!outcome.violations.empty()) return tables;
-  ResultTable slowest = slow_request_table(service.slowest, scenario.node_names());
+  tables.push_back(phase_table(service.phases));
+  ResultTable slowest = slow_request_table(explanation_of(outcome).slowest, scenario.node_names());
   // A service of four tiers has a dozen rows, most of them tiny.
   constexpr std::size_t max_slow_rows = 4;
   if (slowest.rows.size() > max_slow_rows) {
@@ -125,11 +127,12 @@ ExitCode execute_run(const Arguments& arguments) {
   if (!loaded.scenario) throw loaded.error;
   Scenario& scenario = *loaded.scenario;
   if (seed) scenario.seed = *seed;
-  add_metrics(scenario.asked_metrics,
-              parse_metrics(arguments.text("--metrics"), nameable_metrics(scenario)));
+  ask_for_metrics(scenario, parse_metrics(arguments.text("--metrics"), {&scenario, 1}));
 
-  const std::string again = own_command("run") + shell_quoted(options.file) + " --seed " +
-                            std::to_string(scenario.seed) + scenario_arguments(options);
+  const std::string again =
+      own_command("run") + shell_quoted(options.file) + " --seed " + std::to_string(scenario.seed) +
+      scenario_arguments(options) +
+      (arguments.has("--metrics") ? " --metrics " + shell_quoted(arguments.text("--metrics")) : "");
   set_replay_command(again.c_str());
   if (!options.profile.empty() && options.profile != "none") {
     const Profile profile = require_profile(options.profile);

@@ -15,8 +15,7 @@ class AnswerCounter final : public Recorder {
  public:
   explicit AnswerCounter(Time from) : from_(from) {}
 
-  OccurrenceMask wants() const override { return 0; }
-  void see(const Occurrence& /*seen*/, const World& /*world*/) override {}
+  bool wants_findings() const override { return false; }
   void line(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
     count_ += !line.invocation && op.outcome == Completion::ok && op.returned > from_;
@@ -40,46 +39,12 @@ std::uint64_t answered_without_faults(const RunView& original, Time from, Time t
   return answers.count();
 }
 
-// Returns the kinds of faults that kept the system from recovering, although they have ended. It
-// reruns the scenario without each kind in turn. A rerun that still fails diagnoses its own,
-// smaller set of faults in the same way.
-StallCause find_faults_that_prevent_recovery(const RunView& context, Time healed) {
-  Scenario replay = context.scenario;
-  replay.check = {};
-  replay.check.liveness = context.scenario.check.liveness;
-  replay.statistics.reset();
-  replay.duration = healed - Time{};
-  StallCause diagnosis;
-  for (std::size_t kind = AnyFault::names.size(); kind-- > 0;) {
-    bool omitted = false;
-    replay.faults.clear();
-    for (const FaultRecord& each : context.injector.history()) {
-      if (!each.fired) continue;
-      if (each.fault.action.index() == kind) {
-        omitted = true;
-      } else {
-        // Omitting a fault renumbers the events, so the other faults must fire by time alone.
-        replay.faults.emplace_back(each.fault).after_event.reset();
-      }
-    }
-    if (!omitted) continue;
-    const RunOutcome outcome = run(replay, context.demands);
-    if (outcome.evidence.stall) return outcome.evidence.stall->diagnosis;
-    // A rerun that ends before the check has decided does not show that the system recovers.
-    const auto tally = std::ranges::find(outcome.checks, Liveness::name, &CheckTally::property);
-    if (tally == outcome.checks.end() || tally->decided == 0) continue;
-    diagnosis.kind = StallCause::Kind::after_faults;
-    diagnosis.ended_faults.push_back(AnyFault::names[kind]);
-  }
-  return diagnosis;
-}
-
 // Heals all faults, and checks that throughput returns to a share of its fault-free level.
-class HealAllLiveness final : public RunCheck, public OperationListener {
+class HealAllLiveness final : public RunCheck, public RunListener {
  public:
   explicit HealAllLiveness(const RunView& run) : RunCheck(Liveness::name, run) {}
 
-  void on_operation(const HistoryLine& line) override {
+  void line(const HistoryLine& line) override {
     if (is_healed_) request_classes_.record(line, Time{});
   }
 
@@ -128,7 +93,7 @@ class HealAllLiveness final : public RunCheck, public OperationListener {
     if (is_excused({.run = run_, .is_all_healed = true})) return;
     has_verdict_ = true;
     StallEvidence evidence = observe_stall(run_.world, from);
-    evidence.diagnosis = find_faults_that_prevent_recovery(run_, healed);
+    evidence.faults_ended_at = healed;
     if (has_recovered) {
       return raise("class_unanswered",
                    Sentence("everything was healed at {}, but {}", healed,
@@ -149,15 +114,6 @@ class HealAllLiveness final : public RunCheck, public OperationListener {
   void sum_up() override { tally(has_verdict_); }
 
  private:
-  // Returns false if the run stops earlier.
-  bool run_until(Time end, RunExtension& extension) {
-    RunExtension::Result result = extension.step(end);
-    while (result == RunExtension::Result::executed) result = extension.step(end);
-    if (result == RunExtension::Result::stopped) return false;
-    extension.take_over().advance(end);
-    return true;
-  }
-
   RequestClasses request_classes_{run_.scenario};
   bool is_healed_ = false;
   bool has_verdict_ = false;

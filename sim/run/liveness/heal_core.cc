@@ -78,7 +78,7 @@ class ProgressDeadline {
 };
 
 // Heals a random quorum, the core, and checks that it answers new requests in time.
-class CoreLiveness final : public RunCheck, public OperationListener {
+class CoreLiveness final : public RunCheck, public RunListener {
  public:
   explicit CoreLiveness(const RunView& run)
       : RunCheck(Liveness::name, run),
@@ -86,7 +86,7 @@ class CoreLiveness final : public RunCheck, public OperationListener {
         server_count_(run.scenario.server_count()),
         progress_timeout_(liveness_limit(run.scenario)) {}
 
-  void on_operation(const HistoryLine& line) override {
+  void line(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
     request_classes_.record(line, healed_at_);
     requests_before_healing_ += line.invocation && op.invoked < healed_at_;
@@ -357,11 +357,6 @@ class CoreLiveness final : public RunCheck, public OperationListener {
 
   MissedDeadline describe_miss(const ProgressDeadline& deadline, const RequestClass* stuck) const {
     const HistoryRecorder& history = run_.observer.history();
-    AwaitedAnswer awaited{&request_classes_, stuck, {}};
-    history.for_each_open([&](const ClientOperation& op) {
-      if (stuck != nullptr && request_classes_.class_of(op.operation, op.key) == *stuck)
-        awaited.open.insert(op.request);
-    });
     // A client that still waits for an earlier answer may begin no new operation.
     const bool is_retried =
         history.open_count() > 0 && asks_until_answered(*run_.scenario.workload);
@@ -372,7 +367,7 @@ class CoreLiveness final : public RunCheck, public OperationListener {
             .core = &core_,
             .usage_at_healing = usage_at_healing_,
             .time_without_answer = deadline.time_without_answer(),
-            .awaited = std::move(awaited),
+            .awaited = awaited_answer(request_classes_, stuck, history),
             .was_asked = requests_since_healing_ > 0 || is_retried,
             .was_asked_enough = was_asked_enough(deadline.deadline()),
             .has_unanswered_request = unanswered_since_ || is_retried || stuck != nullptr,
@@ -391,10 +386,9 @@ class CoreLiveness final : public RunCheck, public OperationListener {
                              : std::nullopt;
     const MissedDeadline missed = describe_miss(deadline, stuck ? &*stuck : nullptr);
     if (is_excused(missed, spec_.optional)) return;
-    StallEvidence evidence =
-        have_programs_spent_allowance_
-            ? observe_stall(world, deadline.last_answer())
-            : diagnose_stall(world, deadline.last_answer(), progress_timeout_, missed.awaited);
+    StallEvidence evidence = observe_stall(world, deadline.last_answer(), progress_timeout_);
+    if (have_programs_spent_allowance_) evidence.time_to_recover.reset();  // That is too expensive.
+    evidence.stuck = stuck;
     evidence.is_livelock = livelock_.is_livelock();
     judged_count_ = 1;
     std::vector<NodeId> servers = core_.nodes;

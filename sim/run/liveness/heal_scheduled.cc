@@ -12,79 +12,12 @@
 namespace ballast {
 namespace {
 
-// The first attempt and the first answer among the operations that began after the healing.
-struct FirstAttemptAndAnswer {
-  Time attempted_at = Time::max();
-  Time answered_at = Time::max();
-
-  void record(const HistoryLine& line, Time healed) {
-    const ClientOperation& op = *line.operation;
-    if (answered_at != Time::max() || op.invoked < healed) return;
-    attempted_at = std::min(attempted_at, op.invoked);
-    if (!line.invocation && op.outcome == Completion::ok) answered_at = op.returned;
-  }
-};
-
-class ProgressRecorder final : public Recorder {
- public:
-  explicit ProgressRecorder(Time healed) : healed_at_(healed) {}
-
-  OccurrenceMask wants() const override { return 0; }
-  void see(const Occurrence& /*seen*/, const World& /*world*/) override {}
-  void line(const HistoryLine& line) override { first_after_healing_.record(line, healed_at_); }
-  const FirstAttemptAndAnswer& first() const { return first_after_healing_; }
-
- private:
-  Time healed_at_;
-  FirstAttemptAndAnswer first_after_healing_;
-};
-
-// Reruns the scenario, and returns true if no operation begun from `healed` on succeeds within the
-// liveness limit. The limit counts from the first of them, and must expire within the run. If it
-// does not, and nothing succeeds either, the rerun has shown nothing and the result is empty.
-std::optional<bool> misses_deadline(const Scenario& scenario, const RunDemands& demands,
-                                    Time healed) {
-  ProgressRecorder recorder(healed);
-  const Time ended = run(scenario, demands.for_measuring(), {.recorder = &recorder}).ended;
-  const Time deadline = saturating_add(recorder.first().attempted_at, liveness_limit(scenario));
-  if (recorder.first().answered_at == Time::max() && ended < deadline) return std::nullopt;
-  return deadline < recorder.first().answered_at;
-}
-
-// Returns the kinds of faults that caused the missed deadline, although they have ended. It reruns
-// the scenario without each kind in turn, and leaves a kind out for good if the deadline is still
-// missed.
-StallCause diagnose_after_faults(const RunView& context, Time healed) {
-  Scenario minimal_scenario = context.scenario;
-  minimal_scenario.faults.clear();
-  for (const FaultRecord& each : context.injector.history()) {
-    // Omitting a fault renumbers the events, so the other faults must fire by time alone.
-    if (each.fired) minimal_scenario.faults.emplace_back(each.fault).after_event.reset();
-  }
-  StallCause diagnosis;
-  for (std::size_t kind = AnyFault::names.size(); kind-- > 0;) {
-    Scenario without = minimal_scenario;
-    const auto omitted =
-        std::erase_if(without.faults, [&](const Fault& f) { return f.action.index() == kind; });
-    if (omitted == 0) continue;
-    const std::optional<bool> is_missed = misses_deadline(without, context.demands, healed);
-    if (!is_missed) continue;
-    if (*is_missed) {
-      minimal_scenario = std::move(without);
-    } else {
-      diagnosis.kind = StallCause::Kind::after_faults;
-      diagnosis.ended_faults.push_back(AnyFault::names[kind]);
-    }
-  }
-  return diagnosis;
-}
-
 // Lets the faults end as scheduled, and checks that a new operation then succeeds in time.
-class ScheduledLiveness final : public RunCheck, public OperationListener {
+class ScheduledLiveness final : public RunCheck, public RunListener {
  public:
   explicit ScheduledLiveness(const RunView& run) : RunCheck(Liveness::name, run) {}
 
-  void on_operation(const HistoryLine& line) override {
+  void line(const HistoryLine& line) override {
     const Time healed = run_.injector.healed_at().value_or(Time::max());
     first_after_healing_.record(line, healed);
     request_classes_.record(line, healed);
@@ -132,7 +65,7 @@ class ScheduledLiveness final : public RunCheck, public OperationListener {
                    "answered within {}",
                    *healed, first_after_healing_.attempted_at, time_limit),
           deadline,
-          StallEvidence{first_after_healing_.attempted_at, diagnose_after_faults(run_, *healed)});
+          StallEvidence{.since = first_after_healing_.attempted_at, .faults_ended_at = healed});
   }
 
   void sum_up() override { tally(has_verdict_); }

@@ -1,8 +1,10 @@
 // The check `liveness`: after the faults, the system works again. Each way to heal has a file.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 
+#include "sim/load/history.h"
 #include "sim/run/run_check.h"
 
 namespace ballast {
@@ -41,5 +43,18 @@ Duration liveness_limit(const Scenario& scenario);
 std::unique_ptr<RunCheck> make_scheduled_liveness(const RunView& run);
 std::unique_ptr<RunCheck> make_core_liveness(const RunView& run);
 std::unique_ptr<RunCheck> make_heal_all_liveness(const RunView& run);
+
+// The first attempt and the first answer among the operations that began after the healing.
+struct FirstAttemptAndAnswer {
+  Time attempted_at = Time::max();
+  Time answered_at = Time::max();
+
+  void record(const HistoryLine& line, Time healed) {
+    const ClientOperation& op = *line.operation;
+    if (answered_at != Time::max() || op.invoked < healed) return;
+    attempted_at = std::min(attempted_at, op.invoked);
+    if (!line.invocation && op.outcome == Completion::ok) answered_at = op.returned;
+  }
+};
 
 }  // namespace ballast

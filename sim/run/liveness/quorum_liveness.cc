@@ -9,14 +9,14 @@
 namespace ballast {
 namespace {
 
-class QuorumLivenessCheck final : public RunCheck, public OperationListener {
+class QuorumLivenessCheck final : public RunCheck, public RunListener {
  public:
   explicit QuorumLivenessCheck(const RunView& run)
       : RunCheck(QuorumLiveness::name, run),
         max_time_without_answer_(inactivity_timeout_of(run.scenario) *
                                  run.scenario.check.quorum_liveness->timeout_multiple) {}
 
-  void on_operation(const HistoryLine& line) override {
+  void line(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
     if (line.invocation) {
       waiting_since_ = std::min(waiting_since_, op.invoked);
@@ -41,7 +41,7 @@ class QuorumLivenessCheck final : public RunCheck, public OperationListener {
           Sentence("a quorum of the voters has been up and connected since {}, but no operation "
                    "was answered after {}, for {}",
                    quorum_.since(), since, max_time_without_answer_),
-          now, diagnose_stall(run_.world, since, max_time_without_answer_));
+          now, observe_stall(run_.world, since, max_time_without_answer_));
   }
 
   // Makes the run inconclusive if nothing succeeded while a quorum was connected, or if clients

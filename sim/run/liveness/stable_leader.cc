@@ -27,13 +27,13 @@ class StableLeaderCheck final : public RunCheck {
     if (elected < now && now - elected >= min_tenure_) last_stable_at_ = now;
     const Time since = std::max(quorum_.since(), last_stable_at_);
     if (now - since <= max_unstable_time_ || is_leaderless() || is_excused({run_})) return;
+    StallEvidence evidence = observe_stall(run_.world, since, max_unstable_time_);
+    evidence.awaited_tenure = min_tenure_;
     raise(/*code=*/"",
           Sentence("a quorum of the voters has been up and connected since {}, but no leader was "
                    "in office for {} after {}; there were {} elections in the run",
                    quorum_.since(), min_tenure_, since, run_.observer.elections()),
-          now,
-          diagnose_leadership(run_.world, since, max_unstable_time_, run_.observer.leaders(),
-                              min_tenure_));
+          now, std::move(evidence));
   }
 
   void finish() override {

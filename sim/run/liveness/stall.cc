@@ -5,8 +5,6 @@
 #include <variant>
 
 #include "sim/base/random.h"
-#include "sim/fault/leader_timeline.h"
-#include "sim/run/liveness/request_classes.h"
 
 namespace ballast {
 namespace {
@@ -31,56 +29,6 @@ class AnswerWatch final : public Observer {
   AwaitedAnswer awaited_;
   bool has_answer_ = false;
 };
-
-class LeaderWatch final : public Observer {
- public:
-  explicit LeaderWatch(const LeaderTimeline& leaders_so_far) : leaders_(leaders_so_far) {}
-  OccurrenceMask wants() const override {
-    return mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed);
-  }
-  void see(const Occurrence& seen, const World& /*world*/) override {
-    if (seen.what == OccurrenceKind::crashed) {
-      leaders_.crashed(seen.node, seen.at);
-    } else {
-      leaders_.hear({seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.incarnation});
-    }
-  }
-  Time in_office_since() const { return leaders_.in_office_since(); }
-
- private:
-  LeaderTimeline leaders_;
-};
-
-// Diagnosing a stall simulates up to eight copies of the world. Each stops after this many events,
-// because livelocked nodes would keep it busy.
-constexpr std::uint64_t events_per_experiment = 40'000;
-
-// Runs the world until a client gets an answer, and returns the time of the answer.
-std::optional<Time> next_answer(World world, Time end, const AwaitedAnswer& awaited,
-                                std::uint64_t events = events_per_experiment) {
-  AnswerWatch answer(awaited);
-  world.observe(&answer);
-  const std::uint64_t event_limit = world.counters().events + events;
-  while (world.counters().events < event_limit && world.step(end)) {
-    if (answer.has_answer()) return world.now();
-  }
-  return std::nullopt;
-}
-
-// Runs the world, and returns whether a leader stays in office for `tenure` by `end`. If the events
-// run out first, it suffices that the leader has been in office for over half the time simulated.
-bool gets_stable_leader(World world, Time end, const LeaderTimeline& leaders_so_far,
-                        Duration tenure) {
-  LeaderWatch leader(leaders_so_far);
-  world.observe(&leader);
-  const Time start = world.now();
-  const std::uint64_t event_limit = world.counters().events + events_per_experiment;
-  while (world.counters().events < event_limit) {
-    if (!world.step(end)) return saturating_add(leader.in_office_since(), tenure) <= end;
-    if (saturating_add(leader.in_office_since(), tenure) <= world.now()) return true;
-  }
-  return leader.in_office_since() < start + (world.now() - start) / 2;
-}
 
 // Returns whether there was anything to repair. Lifting a condition may create no event.
 bool repair_node(Obstacle obstacle, NodeId node, World& world) {
@@ -109,6 +57,8 @@ bool repair_node(Obstacle obstacle, NodeId node, World& world) {
   return lifted || world.last_event() != before;
 }
 
+}  // namespace
+
 bool repair(Obstacle obstacle, World& world) {
   std::vector<LinkFaultId> link_faults;
   for (const LinkFault& fault : world.network().faults()) {
@@ -123,34 +73,16 @@ bool repair(Obstacle obstacle, World& world) {
   return has_repaired;
 }
 
-// Finds a minimal set of the kinds of faults that keep a stall going, by repairing one kind at a
-// time. `recovers` runs a copy of a world, and returns whether the stall ends there.
-template <class Experiment>
-StallCause diagnose(World world, const Experiment& recovers) {
-  // The later kinds come first, and so are ruled out first.
-  std::vector<Obstacle> active_obstacles;
-  World healthy = world;
-  for (std::size_t i = enumerators(Obstacle{}).size(); i-- > 0;) {
-    const auto obstacle = static_cast<Obstacle>(i);
-    if (repair(obstacle, healthy)) active_obstacles.push_back(obstacle);
+std::optional<Time> next_answer(World world, Time end, const AwaitedAnswer& awaited,
+                                std::uint64_t events) {
+  AnswerWatch answer(awaited);
+  world.observe(&answer);
+  const std::uint64_t event_limit = world.counters().events + events;
+  while (world.counters().events < event_limit && world.step(end)) {
+    if (answer.has_answer()) return world.now();
   }
-  if (!recovers(healthy)) return {StallCause::Kind::stuck};
-  if (recovers(world)) return {StallCause::Kind::transient};
-  StallCause diagnosis{StallCause::Kind::blocked};
-  for (const Obstacle obstacle : active_obstacles) {
-    World repaired = world;
-    repair(obstacle, repaired);
-    if (recovers(repaired)) {
-      diagnosis.obstacles.push_back(obstacle);
-    } else {
-      world = std::move(repaired);
-    }
-  }
-  std::reverse(diagnosis.obstacles.begin(), diagnosis.obstacles.end());
-  return diagnosis;
+  return std::nullopt;
 }
-
-}  // namespace
 
 std::optional<Obstacle> obstacle_of(const NodeCondition& c) {
   const FaultTarget target = std::visit([](const auto& held) { return held.target; }, c);
@@ -159,8 +91,9 @@ std::optional<Obstacle> obstacle_of(const NodeCondition& c) {
   return target == FaultTarget::disk ? Obstacle::disk : Obstacle::timing;
 }
 
-StallEvidence observe_stall(const World& world, Time since) {
-  StallEvidence stall{since};
+StallEvidence observe_stall(const World& world, Time since,
+                            std::optional<Duration> time_to_recover) {
+  StallEvidence stall{.since = since, .time_to_recover = time_to_recover};
   for (std::uint32_t node = 1; node <= world.node_count(); ++node) {
     if (!world.is_up({node}) && world.refuses_to_start({node})) stall.damaged.push_back({node});
     if (world.is_writing({node})) stall.flushing.push_back({node});
@@ -171,23 +104,14 @@ StallEvidence observe_stall(const World& world, Time since) {
   return stall;
 }
 
-StallEvidence diagnose_stall(const World& world, Time since, Duration limit,
-                             const AwaitedAnswer& awaited) {
-  StallEvidence stall = observe_stall(world, since);
-  const Time end = saturating_add(world.now(), limit);
-  stall.diagnosis = diagnose(
-      world, [&](const World& each) { return next_answer(each, end, awaited).has_value(); });
-  return stall;
-}
-
-StallEvidence diagnose_leadership(const World& world, Time since, Duration limit,
-                                  const LeaderTimeline& leadership, Duration tenure) {
-  StallEvidence stall = observe_stall(world, since);
-  stall.awaits_leader = true;
-  const Time end = saturating_add(world.now(), limit);
-  stall.diagnosis = diagnose(
-      world, [&](const World& each) { return gets_stable_leader(each, end, leadership, tenure); });
-  return stall;
+AwaitedAnswer awaited_answer(const RequestClasses& classes, const RequestClass* stuck,
+                             const HistoryRecorder& history) {
+  AwaitedAnswer awaited{&classes, stuck, {}};
+  history.for_each_open([&](const ClientOperation& op) {
+    if (stuck != nullptr && classes.class_of(op.operation, op.key) == *stuck)
+      awaited.open.insert(op.request);
+  });
+  return awaited;
 }
 
 // One long run with a new seed tries as many random timeouts as several short ones, and copies the

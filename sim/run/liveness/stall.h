@@ -1,8 +1,5 @@
-// Finds out why clients get no answers, by experiments on copies of the stalled world.
-//
-// A run usually has several faults in force when it stalls, and most are irrelevant. The diagnosis
-// repairs one kind of fault at a time, and keeps the repair if the stall persists. The kinds that
-// remain are the cause.
+// The evidence of a stall, and experiments on copies of the stalled world. sim/explain/stalls.cc
+// makes the diagnosis.
 #pragma once
 
 #include <array>
@@ -13,11 +10,9 @@
 #include <vector>
 
 #include "sim/kernel/world.h"
+#include "sim/run/liveness/request_classes.h"
 
 namespace ballast {
-
-class RequestClasses;
-struct RequestClass;
 
 // The kinds of faults that can be in force. If several would each cause a stall alone, the
 // diagnosis names the first.
@@ -57,12 +52,19 @@ struct StallEvidence {
   std::vector<NodeId> flushing = {};             // These nodes wait for their disks.
   std::vector<NodeId> damaged = {};              // These nodes cannot start.
   std::vector<ActiveCondition> conditions = {};  // These act on disks, clocks and CPUs.
-  bool awaits_leader = false;  // What is missing is a stable leader, and not an answer.
-  bool is_livelock = false;    // The healed core was seen to repeat the same states.
+  bool is_livelock = false;  // The healed core was seen to repeat the same states.
+  // If this is set, a leader that stays in office for so long is missing, and not an answer.
+  std::optional<Duration> awaited_tenure = {};
+  std::optional<RequestClass> stuck = {};  // Only these requests lack their answers.
+  // A diagnosis needs one of these two. Either faults still stand, and a repair that helps shows
+  // that within this time, or they have all ended.
+  std::optional<Duration> time_to_recover = {};
+  std::optional<Time> faults_ended_at = {};
 };
 
 // Collects the evidence from the world at the time of the violation.
-StallEvidence observe_stall(const World& world, Time since);
+StallEvidence observe_stall(const World& world, Time since,
+                            std::optional<Duration> time_to_recover = {});
 
 // The answers that end a stall: those of one class of requests, or by default any.
 struct AwaitedAnswer {
@@ -70,19 +72,17 @@ struct AwaitedAnswer {
   const RequestClass* stuck = nullptr;
   std::set<RequestId> open = {};  // These requests of the stuck class are under way.
 };
+AwaitedAnswer awaited_answer(const RequestClasses& classes, const RequestClass* stuck,
+                             const HistoryRecorder& history);
 
-// Returns the evidence of a stall, with the kinds of faults that keep it going. To find them, it
-// repairs faults in copies of the world, and runs each until a client gets an answer, for at most
-// `limit` of simulated time and a fixed number of events.
-StallEvidence diagnose_stall(const World& world, Time since, Duration limit,
-                             const AwaitedAnswer& awaited = {});
+// An experiment stops after this many events, because livelocked nodes would keep it busy.
+inline constexpr std::uint64_t events_per_experiment = 40'000;
 
-class LeaderTimeline;
-
-// Like diagnose_stall(), but a copy has recovered once a node has led the highest term for
-// `tenure`.
-StallEvidence diagnose_leadership(const World& world, Time since, Duration limit,
-                                  const LeaderTimeline& leadership, Duration tenure);
+// Runs the world until a client gets an answer, and returns the time of the answer.
+std::optional<Time> next_answer(World world, Time end, const AwaitedAnswer& awaited,
+                                std::uint64_t events = events_per_experiment);
+// Ends all faults of this kind, and returns whether there were any.
+bool repair(Obstacle obstacle, World& world);
 
 // Continues a copy of the world with another seed, for a multiple of the events of the run so far,
 // and returns the time until a client gets an answer. A stall is a livelock only if chance does not

@@ -55,7 +55,7 @@ bool AbsentClients::has_other_fault_in(const Absence& absence) const {
 std::optional<Note> AbsentClients::why_blind() const {
   for (const Absence& each : absences_) {
     const Workload& workload = *run_.scenario.workload;
-    if (each.to <= Time{} + workload.start ||
+    if (each.to <= run_.simulation.workload_start ||
         each.from >= std::min(end_of_asking(workload), run_.world.now()))
       continue;
     if (each.to != Time::max() && !has_other_fault_in(each)) continue;

@@ -9,6 +9,13 @@
 namespace ballast {
 namespace {
 
+// REQUIRES the end of a request.
+bool counts_in(const RequestSelection& selection, const HistoryLine& line) {
+  const ClientOperation& op = *line.operation;
+  return !line.is_abandoned && selection.has_tags(op.operation, op.client) &&
+         selection.has_time(op.invoked) && selection.has_outcome(line.failure);
+}
+
 // Gives each request of a closed loop the time from its start to the next request of its session.
 // So a client that is refused within a millisecond, and then pauses for 100 ms, is down for all of
 // that time. The last request of a session reaches to the end of the workload, or until its client
@@ -16,14 +23,14 @@ namespace {
 // so that time does not count. Nor do the reads that a client sends beside its sessions.
 class SessionTimelines {
  public:
-  explicit SessionTimelines(const RunView& run)
-      : run_(run), first_client_(run.scenario.server_count() + 1) {
+  SessionTimelines(const RunView& run, const RequestSelection& selection)
+      : run_(run), selection_(selection), first_client_(run.scenario.server_count() + 1) {
     const Workload& workload = *run.scenario.workload;
     const Closed& loop = std::get<Closed>(workload.arrivals);
     for (std::uint32_t i = 0; i < workload.clients; ++i)
       clients_.emplace_back().sessions.resize(loop.sessions_of(i, workload.clients));
-    if (const std::optional<FinalReads>& reads = workload.final_reads)
-      final_reads_ = {reads->at, reads->turn(run.scenario.workload_target().count)};
+    if (const std::optional<FinalReads> reads = run.scenario.final_reads())
+      final_reads_ = {*reads->at, reads->turn(run.scenario.workload_target().count)};
   }
 
   void record(const HistoryLine& line, AvailabilityTally& tally) {
@@ -40,7 +47,7 @@ class SessionTimelines {
     if (line.invocation) {
       if (last) tally.add(last->is_good, observed_part({last->invoked, op.invoked}, op.client));
       last.reset();
-    } else if (!line.is_abandoned) {
+    } else if (counts_in(selection_, line)) {
       last = {op.invoked, tally.is_good(op.succeeded(), op.returned - op.invoked)};
     }
   }
@@ -105,6 +112,7 @@ class SessionTimelines {
   }
 
   const RunView run_;
+  const RequestSelection& selection_;
   std::uint32_t first_client_;
   std::vector<ClosedClient> clients_;
   Period final_reads_;
@@ -113,17 +121,21 @@ class SessionTimelines {
   mutable std::vector<std::size_t> client_pauses_;
 };
 
-class Availability final : public RunMetric, public OperationListener {
+class Availability final : public RunMetric, public RunListener {
  public:
-  Availability(const RunView& run, const Metric&) : ended_(empty_availability(run.scenario)) {
-    if (ended_.weighs_by_time && run.scenario.workload->latency_limit) timelines_.emplace(run);
+  Availability(const RunView& run, const Metric& metric)
+      : metric_(metric),
+        selection_(run.observer.metrics().of(metric).selection()),
+        ended_(empty_availability(run.scenario)) {
+    if (ended_.weighs_by_time && run.scenario.workload->latency_limit)
+      timelines_.emplace(run, selection_);
   }
 
-  void on_operation(const HistoryLine& line) override {
+  void line(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
     if (timelines_) {
       timelines_->record(line, ended_);
-    } else if (!line.invocation && !line.is_abandoned) {
+    } else if (!line.invocation && counts_in(selection_, line)) {
       ended_.add(ended_.is_good(op.succeeded(), op.returned - op.invoked), {});
     }
   }
@@ -134,20 +146,24 @@ class Availability final : public RunMetric, public OperationListener {
                                    "set workload.latency_limit");
     AvailabilityTally tally = ended_;
     if (timelines_) timelines_->end_all(tally);
-    tally.good += run.aftermath.open_requests.availability.good;
-    tally.all += run.aftermath.open_requests.availability.all;
+    const AvailabilityTally& open = run.requests.of(metric_).open_requests().availability;
+    tally.good += open.good;
+    tally.all += open.all;
     const std::optional<std::uint64_t> share = tally.value();
-    return share ? MetricValue::exact(*share) : no_requests();
+    return share ? MetricValue::exact(*share) : no_requests(metric_);
   }
 
  private:
+  Metric metric_;
+  const RequestSelection& selection_;
   AvailabilityTally ended_;
   std::optional<SessionTimelines> timelines_;
 };
 
 const RegisterMetric<Availability> registered_availability({.info = availability_metric,
                                                             .rank = 40,
-                                                            .needs = MetricNeeds::latency_limit});
+                                                            .needs = MetricNeeds::latency_limit,
+                                                            .tags = MetricTags::all});
 
 }  // namespace
 

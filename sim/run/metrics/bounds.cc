@@ -21,11 +21,17 @@ std::string value_text(MetricUnit unit, const MetricValue& value, const MetricVa
 Note missed_bound(const Requirement& bound, const MetricValue& value,
                   const RunMetrics& within_run) {
   const Metric& metric = bound.metric;
-  Note missed(
-      "bound_missed",
-      formatted("{} {}, but the scenario expects {}", metric.name,
-                value_text(metric.unit, value, within_run.value(metric)), bound_text(bound)),
-      "expect." + metric.name);
+  std::string text = value_text(metric.unit, value, within_run.value(metric));
+  if (metric.is_latency() && is_failed_latency(metric.unit, value.value)) {
+    const MetricValue of_successes = within_run.requests_of(metric).successes().value(metric);
+    text = "lands on a failed request";
+    if (of_successes.is_observed())
+      text += formatted(" ({} is {})", metric.of_successes().name,
+                        metric_words(metric.unit, of_successes.value));
+  }
+  Note missed("bound_missed",
+              formatted("{} {}, but the scenario expects {}", metric.name, text, bound_text(bound)),
+              "expect." + metric.name);
   return missed.with("metric", metric.name)
       .with("relation", bound.sign())
       .with_json("bound", metric_decimal(metric.unit, bound.bound))

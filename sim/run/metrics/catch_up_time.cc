@@ -1,48 +1,36 @@
 // The metric catch_up_time; catch_up_tracker.h follows which entries each replica has.
+#include "sim/run/metrics/catch_up_time.h"
+
 #include <algorithm>
 
-#include "sim/base/rounded.h"
 #include "sim/base/text.h"
-#include "sim/run/metrics/run_metric.h"
 
 namespace ballast {
 namespace {
-
-using Trackers = std::vector<CatchUpTracker>;
 
 MetricValue unknown_catch_up(std::string why) {
   return MetricValue{}.because("catch_up_unknown", std::move(why));
 }
 
-std::vector<CatchUpTracker::Lag> lags_of_service(const MeasuredRun& run, const Trackers& trackers) {
+std::vector<CatchUpTracker::Lag> lags_of_service(const MeasuredRun& run, const CatchUps& trackers) {
   std::vector<CatchUpTracker::Lag> lags;
   for (std::size_t group = 0; group < run.scenario.groups.size(); ++group) {
     if (run.service.has_group(group))
-      std::ranges::copy(trackers[group].lags(), std::back_inserter(lags));
+      std::ranges::copy(trackers.of_group(group).lags(), std::back_inserter(lags));
   }
   return lags;
 }
 
-// Some entry is on its way in most healthy runs, and gets as much time as a request does.
-std::vector<CatchUpTracker::Lag> lasting_lags(const MeasuredRun& run) {
-  const Duration timeout = run.scenario.workload ? run.scenario.workload->timeout : Duration{};
-  std::vector<CatchUpTracker::Lag> lags = lags_of_service(run, run.observer.catch_ups());
-  std::erase_if(lags, [&](const CatchUpTracker::Lag& each) {
-    return !each.is_recovering && run.world.now() - each.since <= timeout;
-  });
-  return lags;
-}
-
-MetricValue longest_catch_up(const MeasuredRun& run, const Trackers& trackers, Time now,
+MetricValue longest_catch_up(const MeasuredRun& run, const CatchUps& trackers, Time now,
                              bool has_ended) {
   std::optional<Duration> longest;
   for (std::size_t group = 0; group < run.scenario.groups.size(); ++group) {
     if (!run.service.has_group(group)) continue;
-    const std::optional<Duration> of_group = trackers[group].longest(now);
+    const std::optional<Duration> of_group = trackers.of_group(group).longest(now);
     if (const NodeGroup& nodes = run.scenario.groups[group]; !of_group && may_hide_protocol(nodes))
       return unknown_catch_up(
           formatted("the group {} has stated no facts of a log, such as decided", nodes.name));
-    if (trackers[group].is_in_doubt(now))
+    if (trackers.of_group(group).is_in_doubt(now))
       return unknown_catch_up(
           "a node has left out a slot that others have decided, so it either lacks the entry or "
           "has not stated decided or snapshot_installed for it");
@@ -54,33 +42,16 @@ MetricValue longest_catch_up(const MeasuredRun& run, const Trackers& trackers, T
                                                              "the run ends with a replica behind");
 }
 
-// Names the replica that has been behind for longest. REQUIRES a lag.
-Note still_behind(const RunView& run, const std::vector<CatchUpTracker::Lag>& lags) {
-  const CatchUpTracker::Lag worst = std::ranges::min(lags, {}, &CatchUpTracker::Lag::since);
-  const std::string node(run.world.name(worst.node));
-  std::string text = formatted("{} is still behind at the end, after {}", node,
-                               rounded(run.world.now() - worst.since));
-  if (worst.snapshots > 1)
-    text += formatted(" and {} snapshots in a row (the log behind a snapshot may be too short)",
-                      worst.snapshots);
-  if (lags.size() > 1) text += formatted("; {} replicas are behind in all", lags.size());
-  return Note("replica_behind", text)
-      .with("node", node)
-      .with("since", worst.since)
-      .with("snapshots", worst.snapshots)
-      .with("replicas", lags.size());
-}
-
 class CatchUpTime final : public RunMetric {
  public:
   MetricValue value(const MeasuredRun& run) const override {
-    return longest_catch_up(run, run.observer.catch_ups(), run.world.now(),
+    return longest_catch_up(run, run.simulation.catch_ups, run.world.now(),
                             /*has_ended=*/lasting_lags(run).empty());
   }
 
   MetricValue follow(const MeasuredRun& run, Continuation& copy,
                      const Requirement& bound) const override {
-    const Trackers& trackers = copy.observer().catch_ups();
+    const CatchUps& trackers = copy.simulation().catch_ups;
     const auto exceeds_bound = [&](const CatchUpTracker::Lag& each) {
       return copy.now() - each.since > bound.as_duration();
     };
@@ -89,13 +60,6 @@ class CatchUpTime final : public RunMetric {
            copy.step_towards(bound.as_duration()))
       lags = lags_of_service(run, trackers);
     return longest_catch_up(run, trackers, copy.now(), /*has_ended=*/lags.empty());
-  }
-
-  Report report(const MeasuredRun& run) const override {
-    Report report;
-    if (run.is_recorded() && value(run).kind == MetricValue::Kind::at_least)
-      report.findings.push_back(still_behind(run, lasting_lags(run)));
-    return report;
   }
 };
 
@@ -111,4 +75,15 @@ const RegisterMetric<CatchUpTime> catch_up_time_metric(
      .rank = 60});
 
 }  // namespace
+
+// Some entry is on its way in most healthy runs, and gets as much time as a request does.
+std::vector<CatchUpTracker::Lag> lasting_lags(const MeasuredRun& run) {
+  const Duration timeout = run.scenario.workload ? run.scenario.workload->timeout : Duration{};
+  std::vector<CatchUpTracker::Lag> lags = lags_of_service(run, run.simulation.catch_ups);
+  std::erase_if(lags, [&](const CatchUpTracker::Lag& each) {
+    return !each.is_recovering && run.world.now() - each.since <= timeout;
+  });
+  return lags;
+}
+
 }  // namespace ballast

@@ -2,114 +2,83 @@
 
 #include <algorithm>
 
+#include "sim/run/metrics/availability.h"
+
 namespace ballast {
 
-ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& history,
-                             const FaultInjector& injector, bool takes_samples)
-    : history_(history),
-      injector_(injector),
-      workload_(scenario.workload),
-      takes_samples_(takes_samples) {
-  if (scenario.statistics) steady_state_.emplace(*scenario.statistics);
-  if (takes_samples) partial_outages_.emplace(scenario);
+ClientMetrics::ClientMetrics(const Scenario& scenario, bool splits_at_faults)
+    : scenario_(&scenario) {
+  const AvailabilityTally availability = empty_availability(scenario);
+  tallies_ = {{{}, availability}, {{.has_only_writes = true}, availability}};
+  for (const Metric& each : scenario.asked_metrics) {
+    if (tally_by_selection_.try_emplace(each.selection(), tallies_.size()).second)
+      tallies_.emplace_back(selection_of(each.selection(), scenario), availability);
+  }
+  if (!splits_at_faults || scenario.faults.empty()) return;
+  const RequestSelection not_yet{.span = {Time::max(), Time::max()}};
+  phases_ = {{}, {not_yet}, {not_yet}};
 }
 
-ClientMetrics::ClientMetrics(const ClientMetrics& original, const HistoryRecorder& history,
-                             const FaultInjector& injector)
-    : history_(history),
-      injector_(injector),
-      workload_(original.workload_),
-      outages_(original.outages_),
-      write_outages_(original.write_outages_),
-      latest_request_(original.latest_request_),
-      latest_write_(original.latest_write_),
-      occupancy_(original.occupancy_),
-      takes_samples_(false) {}
-
-void ClientMetrics::record(const HistoryLine& line) {
+void ClientMetrics::record(const HistoryLine& line, const FaultInjector& injector) {
   const ClientOperation& op = *line.operation;
-  if (steady_state_ && collects_statistics_) update_steady_state(line);
-  if (injector_.history().size() != faults_seen_) note_idle_period(line);
-  const Outage* ended = outages_.record(line.what(), line.at());
-  if (is_write(op.operation)) write_outages_.record(line.what(), line.at());
-  if (partial_outages_) {
-    partial_outages_->record(line, ended);
-    note_failures(line, ended);
-  }
+  for (RequestTally& each : tallies_) each.record(line);
   OperationTally& tally = operations_[op.operation];
   if (line.invocation) {
     ++tally.invoked;
     first_invocation_ = std::min(first_invocation_, op.invoked);
-    return occupancy_.enter(op.invoked);
+    return;
   }
   tally.ok += op.succeeded();
-  if (!op.succeeded()) failing_clients_.insert(op.client);
   last_return_ = op.returned;
-  latest_request_.add(op.invoked, op.succeeded());
-  if (is_write(op.operation)) latest_write_.add(op.invoked, op.succeeded());
-  const Duration waited = op.returned - op.invoked;
-  occupancy_.leave(op.returned, waited);
-  if (!takes_samples_) return;
-  interval_latencies_.record(history_.charged_latency(op.outcome, waited));
-  if (line.failure) ++interval_failures_[line.failure];
+  if (phases_.empty()) return;
+  if (!has_duration_ended_) split_at_faults(injector);
+  add_to_phases(op, line.failure);
 }
 
-void ClientMetrics::note_failures(const HistoryLine& line, const Outage* ended) {
-  if (line.what() == RequestEvent::failed) ++failures_since_success_[line.failure];
-  if (ended == nullptr || failures_since_success_.empty()) return;
-  const std::optional<Outage> longest = outages_.longest_after_first_success(line.at());
-  if (ended->is_first || (longest && longest->from == ended->from))
-    failures_by_outage_[ended->from] = failures_since_success_;
-  failures_since_success_.clear();
+void ClientMetrics::add_to_phases(const ClientOperation& op, const RequestFailure& failure) {
+  if (op.number >= begun_) return;
+  for (SelectedRequests& each : phases_) each.add(op, failure);
 }
 
-FailureCounts ClientMetrics::failures_in(const Outage& outage) const {
-  if (outage.is_final) return failures_since_success_;
-  const auto found = failures_by_outage_.find(outage.from);
-  return found == failures_by_outage_.end() ? FailureCounts{} : found->second;
-}
-
-void ClientMetrics::note_idle_period(const HistoryLine& line) {
-  faults_seen_ = injector_.history().size();
-  if (occupancy_.there() == 0) idle_periods_.push_back({last_return_, line.operation->invoked});
-}
-
-bool ClientMetrics::was_idle(Period period) const {
-  if (history_.open_count() == 0 && last_return_ <= period.from) return true;
-  const auto idle = std::ranges::lower_bound(idle_periods_, period.to, {}, &Period::to);
-  return idle != idle_periods_.end() && idle->from <= period.from;
-}
-
-void ClientMetrics::update_steady_state(const HistoryLine& line) {
-  const ClientOperation& op = *line.operation;
-  if (line.invocation) {
-    steady_state_->began(op.invoked, occupancy_.there());
-  } else {
-    steady_state_->ended(op.number, op.outcome == Completion::ok,
-                         history_.charged_latency(op.outcome, op.returned - op.invoked));
+// A border is known before any request beyond it has ended.
+void ClientMetrics::split_at_faults(const FaultInjector& injector) {
+  Period& during = phases_[1].selection.span;
+  if (during.from == Time::max()) {
+    const auto first = std::ranges::find_if(injector.history(), &FaultRecord::fired);
+    if (first == injector.history().end()) return;
+    phases_[0].selection.span.to = during.from = first->fault.at;
   }
+  const Time end = std::max(during.from, injector.quiet_since());
+  // A further fault makes what came after the earlier ones a part of the middle phase.
+  if (end != during.to) phases_[1].requests.add(std::exchange(phases_[2].requests, {}));
+  phases_[2].selection.span.from = during.to = end;
 }
 
-// A finite workload runs until its last request has ended, so that a backlog lowers the rate.
-Throughput ClientMetrics::throughput(Time now) const {
-  if (!workload_) return {};
-  const Time from = workload_->script ? first_invocation_ : Time{} + workload_->start;
-  Time to = now;
-  if (workload_->is_finite() && history_.open_count() == 0) {
-    const Time stop = workload_->stop && !workload_->script ? Time{} + *workload_->stop : Time{};
-    to = std::min(now, std::max(stop, last_return_));
+std::vector<SelectedRequests> ClientMetrics::phases() const {
+  if (phases_.empty() || phases_[1].selection.span.from == Time::max()) return {};
+  return phases_;
+}
+
+// A finite workload lasts until its last request has ended, so that a backlog lowers the rate.
+void ClientMetrics::end_duration(Time now, Time workload_start, const FaultInjector& injector) {
+  const std::optional<Workload>& workload = scenario_->workload;
+  Period asking{workload && !workload->script ? workload_start : first_invocation_, now};
+  if (workload && workload->is_finite() && !has_awaited_requests()) {
+    const Time stop = workload->stop && !workload->script ? Time{} + *workload->stop : Time{};
+    asking.to = std::min(now, std::max(stop, last_return_));
   }
-  if (to <= from) return {};
-  return {history_.ended_count(Completion::ok), static_cast<std::uint64_t>((to - from).ns)};
+  begun_ = all().begun();
+  has_duration_ended_ = true;
+  for (RequestTally& each : tallies_)
+    each.end_duration(now, asking, begun_, workload && workload->may_be_over(now));
+  if (!phases_.empty()) split_at_faults(injector);
+  for (SelectedRequests& each : phases_) each.close(asking);
 }
 
-bool ClientMetrics::is_consistent(Time at) const {
-  const std::uint64_t ended = history_.ended_count(Completion::ok) +
-                              history_.ended_count(Completion::fail) +
-                              history_.ended_count(Completion::info);
-  return history_.invoked_count() == ended + history_.open_count() &&
-         occupancy_.there() == history_.open_count() &&
-         occupancy_.balances(at, history_.total_open_time(at));
+void ClientMetrics::give_up(const ClientOperation& op, Time now, RequestTally::Guess guess) {
+  for (RequestTally& each : tallies_) each.give_up(op, now, guess);
+  if (guess == RequestTally::Guess::fails)
+    add_to_phases(op, {FailureCause::of(FailureReason::unfinished), op.client});
 }
 
 }  // namespace ballast

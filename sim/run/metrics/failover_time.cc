@@ -39,9 +39,8 @@ MetricValue time_without_leader(const MeasuredRun& run, const LeaderTimeline& le
 }
 
 // A workload without writes has only its other requests to show whether the leader serves.
-OutageOf witnesses(const MeasuredRun& run) {
-  return longest_outage(run, OutageOf::writes).is_observed() ? OutageOf::writes
-                                                             : OutageOf::all_requests;
+const RequestTally& witnesses(const ClientMetrics& requests) {
+  return requests.writes().begun() > 0 ? requests.writes() : requests.all();
 }
 
 // If either is only a lower limit, so is the result.
@@ -57,20 +56,21 @@ class FailoverTime final : public RunMetric {
   MetricValue value(const MeasuredRun& run) const override {
     if (!run.service.has_had_leader()) return no_leader_observed();
     return longer_of(time_without_leader(run, run.observer.leaders(), run.world.now()),
-                     longest_outage(run, witnesses(run), first_election(run)));
+                     longest_outage(run, witnesses(run.requests), first_election(run)));
   }
 
   MetricValue follow(const MeasuredRun& run, Continuation& copy,
                      const Requirement& bound) const override {
     if (!run.service.has_had_leader()) return no_leader_observed();
     const auto leaderless = [&] {
-      return time_without_leader(run, copy.observer().leaders(), copy.now());
+      return time_without_leader(run, copy.simulation().observer.leaders(), copy.now());
     };
     while (!leaderless().is_exact() && leaderless().value <= bound.bound &&
            copy.step_towards(bound.as_duration()))
       continue;
     const MetricValue write_outage =
-        longest_outage(run, witnesses(run), copy, bound.as_duration(), first_election(run));
+        longest_outage(run, witnesses(copy.simulation().observer.metrics()), copy,
+                       bound.as_duration(), first_election(run));
     return longer_of(leaderless(), write_outage);
   }
 

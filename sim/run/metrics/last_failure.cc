@@ -1,22 +1,21 @@
 // The metric last_failure says when trouble ended in which some requests still succeeded.
-#include "sim/base/text.h"
 #include "sim/run/metrics/run_metric.h"
 
 namespace ballast {
 namespace {
 
-class LastFailure final : public RunMetric, public OperationListener {
+class LastFailure final : public RunMetric {
  public:
-  void on_operation(const HistoryLine& line) override {
-    if (!line.invocation && !line.operation->succeeded()) last_failure_ = line.operation->returned;
-  }
+  LastFailure(const RunView&, const Metric& metric) : metric_(metric) {}
 
   MetricValue value(const MeasuredRun& run) const override {
-    if (run.observer.history().invoked_count() == 0) return no_requests();
-    const bool fails_later = run.aftermath.open_requests.failures > 0;
-    const Duration last = (fails_later ? run.world.now() : last_failure_) - Time{};
-    if (!fails_at_end(run) && !run.aftermath.all_requests.latest_request.has_failed())
-      return MetricValue::exact(last);
+    const RequestTally& requests = run.requests.of(metric_);
+    if (requests.begun() == 0) return no_requests(metric_);
+    const bool fails_later = requests.open_requests().failures > 0;
+    const Duration last = (fails_later ? run.world.now() : requests.last_failure()) - Time{};
+    const bool may_go_on =
+        requests.latest_request().has_failed() && requests.selection().has_time(run.world.now());
+    if (!fails_at_end(requests) && !may_go_on) return MetricValue::exact(last);
     return MetricValue::at_least(last).because("failures_outlast_run",
                                                "the run ends while requests fail",
                                                "let the workload go on for longer");
@@ -25,18 +24,19 @@ class LastFailure final : public RunMetric, public OperationListener {
   // The last request may have failed by chance. But if the service is down, the next one fails too.
   MetricValue follow(const MeasuredRun& run, Continuation&, const Requirement&) const override {
     MetricValue last = value(run);
-    if (fails_at_end(run)) last.value = static_cast<std::uint64_t>(run.world.now().ns);
+    if (fails_at_end(run.requests.of(metric_)))
+      last.value = static_cast<std::uint64_t>(run.world.now().ns);
     return last;
   }
 
   bool only_grows() const override { return true; }
 
  private:
-  static bool fails_at_end(const MeasuredRun& run) {
-    return run.aftermath.open_requests.failures > 0 || run.aftermath.all_requests.is_down;
+  static bool fails_at_end(const RequestTally& requests) {
+    return requests.open_requests().failures > 0 || requests.is_down();
   }
 
-  Time last_failure_;
+  Metric metric_;
 };
 
 const RegisterMetric<LastFailure> last_failure_metric(
@@ -46,7 +46,8 @@ const RegisterMetric<LastFailure> last_failure_metric(
                          "It is the end of the run if a request that is open then fails later.",
               .is_heavy_tailed = true,
               .shown = MetricShown::on_request},
-     .rank = 30});
+     .rank = 30,
+     .tags = MetricTags::all_but_outcome});
 
 }  // namespace
 }  // namespace ballast

@@ -4,93 +4,98 @@
 #include <algorithm>
 
 #include "sim/run/metrics/run_metric.h"
-#include "sim/scenario/stores.h"
+#include "sim/run/run_check.h"
+#include "sim/scenario/defaults.h"
 
 namespace ballast {
 namespace {
 
-// A history cannot tell whether a value was lost before it was overwritten. The checks of a
-// built-in linearizable store see its insides, and would report that loss as a violation.
-bool sees_overwritten_losses(const Scenario& scenario) {
-  return scenario.workload->write_once ||
-         (is_held_to_linearizability(scenario) && scenario.all_have(Ability::own_checks));
+// REQUIRES final reads, and a history.
+LostWrites losses_so_far(const RunView& run) {
+  return count_lost_writes(run.observer.history().kept_operations(),
+                           *run.scenario.final_reads()->at, run.scenario.workload_target().count);
 }
 
-std::optional<Note> caveat_on_lost_writes(const Scenario& scenario) {
-  if (!scenario.workload || (scenario.workload->final_reads && sees_overwritten_losses(scenario)))
-    return {};
-  return Note("lost_writes_inexact",
-              "lost_writes misses a write that nobody reads in time, and may count a stale read; "
-              "it is exact with workload.write_once, and workload.final_reads after the faults");
+// Goes on with the run for the final reads that follow its duration. No fault begins or ends.
+class FinalReadPhase final : public RunCheck {
+ public:
+  explicit FinalReadPhase(const RunView& run) : RunCheck({}, run) {}
+
+  // Many keys need longer than their turns, so this waits for as long as the reads settle keys.
+  void extend(RunExtension& extension) override {
+    Time end = run_.scenario.final_reads()->turn(run_.scenario.workload_target().count);
+    for (std::uint64_t before = ~std::uint64_t{0}; run_until(end, extension);) {
+      const std::uint64_t unsettled = losses_so_far(run_).unsettled_keys;
+      if (unsettled == 0 || unsettled >= std::exchange(before, unsettled)) return;
+      end = saturating_add(end, std::min(run_.scenario.workload->timeout, longest_wait));
+    }
+  }
+
+ private:
+  static constexpr Duration longest_wait = 5_s;
+};
+
+std::unique_ptr<RunCheck> make_final_read_phase(const RunView& run) {
+  if (!run.scenario.final_reads() || run.scenario.workload->has_final_reads_within_duration())
+    return nullptr;
+  return std::make_unique<FinalReadPhase>(run);
 }
 
-// Whether a fault has begun or ended since that time. Either can lose a write.
+const RegisterRunCheck final_read_phase(
+    {.name = {}, .summary = {}, .rank = 20, .make = &make_final_read_phase});
+
+// A fault can lose a write when it begins, and bring one back when it ends.
 bool has_fault_changed_since(Time since, const RunView& run) {
   return std::ranges::any_of(run.injector.history(), [&](const FaultRecord& each) {
-    const Time end = saturating_add(each.fault.at, each.fault.lasts.value_or(Duration::max()));
-    return each.fired && (each.fault.at >= since || (since < end && end < run.world.now()));
+    const Fault& fault = each.fault;
+    return each.fired &&
+           (fault.at >= since || (fault.lasts && saturating_add(fault.at, *fault.lasts) > since));
   });
 }
 
-// A count is exact only if every written key was read after the last fault.
-MetricValue with_evidence(std::uint64_t lost, const RunView& run) {
-  const MetricValue limit = MetricValue::at_least(lost);
-  const std::optional<FinalReads>& reads = run.scenario.workload->final_reads;
-  if (!reads)
-    return limit.because("no_final_reads", "the written keys were not read at the end",
-                         "add workload.final_reads after the faults, and workload.write_once");
-  if (!run.observer.violations().empty())
-    return limit.because("final_reads_incomplete", "a violation stopped the run");
-  if (has_fault_changed_since(reads->at, run))
-    return limit.because("final_reads_too_early",
-                         "a fault began or ended after the final reads had begun",
-                         "move workload.final_reads.at after the faults");
-  if (run.world.now() <= reads->at ||
-      has_unread_write(run.observer.history().kept_operations(), reads->at))
-    return limit.because(
-        "final_reads_incomplete", "some written keys were not read after workload.final_reads.at",
-        "the clients and the store must be up for these reads, and their interval long enough");
-  if (!sees_overwritten_losses(run.scenario))
-    return limit.because("writes_overwritten", "a write may have been lost and then overwritten",
-                         "set workload.write_once");
-  return MetricValue::exact(lost);
-}
-
-class LostWrites final : public RunMetric {
+class LostWriteCount final : public RunMetric {
  public:
   MetricValue value(const MeasuredRun& run) const override {
-    const HistoryRecorder& history = run.observer.history();
-    if (!history.keeps_operations())
-      return MetricValue{}.because("no_history", "the run has no workload or no checks");
-    const auto has_succeeded = [&](Operation operation) {
-      return run.observer.operation_counts().of_kind(operation).ok > 0;
-    };
-    if (!run.scenario.check.linearizable &&
-        std::ranges::any_of(operations_of(*run.scenario.workload), is_custom))
+    const Scenario& scenario = run.scenario;
+    const std::optional<FinalReads> reads = scenario.final_reads();
+    if (!reads)
+      return MetricValue{}.because("no_final_reads", "no client reads the written keys at the end",
+                                   "add workload.final_reads, and workload.write_once");
+    if (!run.observer.history().keeps_operations())
+      return MetricValue{}.because("no_history", "the run has no checks");
+    if (!scenario.check.linearizable &&
+        std::ranges::any_of(operations_of(*scenario.workload), is_custom))
       return MetricValue{}.because("custom_operations",
                                    "a custom operation may have changed what was written");
-    if (!has_succeeded(Operation::read))
-      return MetricValue{}.because(
-          "no_final_reads", "no read succeeded",
-          "add workload.final_reads after the faults, and workload.write_once");
-    const std::uint64_t lost = count_lost_writes(history.kept_operations());
-    if (has_succeeded(Operation::add))
-      return MetricValue::at_least(lost).because(
-          "counter_names_no_write", "a read of a counter does not show which add it misses");
-    return with_evidence(lost, run);
+    const LostWrites losses = losses_so_far(run);
+    const MetricValue limit = MetricValue::at_least(losses.count);
+    if (run.observer.operation_counts().of_kind(Operation::add).ok > 0)
+      return limit.because("counter_names_no_write",
+                           "a read of a counter does not show which add it misses");
+    if (has_fault_changed_since(*reads->at, run))
+      return limit.because("final_reads_too_early",
+                           "a fault begins or ends after the final reads have begun",
+                           "let the faults end before them");
+    if (run.world.now() < *reads->at || losses.unsettled_keys > 0)
+      return limit.because("final_reads_incomplete", "the final reads have left out written keys",
+                           "the clients and the store must be up for these reads");
+    if (!shows_overwritten_losses(scenario))
+      return limit.because("writes_overwritten", "a write may have been lost and then overwritten",
+                           "set workload.write_once");
+    return MetricValue::exact(losses.count);
   }
 };
 
-const RegisterMetric<LostWrites> lost_writes_metric(
+const RegisterMetric<LostWriteCount> lost_writes_metric(
     {.info = {.name = "lost_writes",
               .unit = MetricUnit::count,
-              .summary = "Acknowledged writes that a later read missed, and that no read returned "
-                         "after that. It is only a lower limit without workload.write_once, and "
-                         "workload.final_reads after the faults."},
+              .summary =
+                  "The acknowledged writes that the final reads miss at every server. Asking "
+                  "for it turns on workload.final_reads, and workload.write_once if the "
+                  "workload chooses no keys."},
      .rank = 80,
-     .needs = MetricNeeds::history,
-     .covers_later_phases = true,
-     .caveat = &caveat_on_lost_writes});
+     .needs = MetricNeeds::final_reads,
+     .covers_later_phases = true});
 
 }  // namespace
 }  // namespace ballast

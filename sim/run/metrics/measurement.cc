@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sim/base/text.h"
+#include "sim/scenario/tiers.h"
 
 namespace ballast {
 namespace {
@@ -31,10 +32,12 @@ ServiceReport service_report_of(const MeasuredRun& run) {
   ServiceReport report;
   report.measured_until = run.world.now();
   if (run.scenario.has_template()) return report;
-  report.open_requests = run.aftermath.open_requests;
-  report.failures = failure_rows(run.aftermath.failures, run.scenario);
-  report.longest_outage = run.observer.metrics().outages().longest(run.world.now());
-  report.ends_in_outage = run.aftermath.all_requests.is_down;
+  const RequestTally& all = run.requests.all();
+  report.open_requests = all.open_requests();
+  report.failures = failure_rows(all.failures(), run.scenario);
+  report.longest_outage = all.outages_within_duration().longest(run.world.now());
+  report.ends_in_outage = all.is_down();
+  report.phases = run.requests.phases();
   for (const Failover& each : run.service.failovers()) {
     if (each.is_complete) report.failovers.record(each.length());
     report.ends_in_failover |= !each.is_complete;
@@ -46,28 +49,44 @@ ServiceReport service_report_of(const MeasuredRun& run) {
 
 Measurement::Measurement(const RunView& run, const HealingReport& healing)
     : run_(run), healing_(healing) {
+  const Scenario& scenario = run.scenario;
+  const Recorder* recorder = run.options.recorder;
+  if (scenario.statistics) statistics_.emplace(*scenario.statistics);
+  if (scenario.workload &&
+      ((recorder != nullptr && recorder->wants_tiers() && has_tiers(scenario)) ||
+       needs_for_metrics(scenario, MetricNeeds::tiers)))
+    tier_meter_.emplace(scenario);
   // A command is no request. It may take the whole run, or succeed although the service was down.
-  if (run.scenario.has_template()) return;
+  if (scenario.has_template()) return;
   for (const ServiceMetric& each : service_metrics()) {
     const auto add = [&](Metric metric) {
       std::unique_ptr<RunMetric> instance = each.make(run, metric);
       metrics_.push_back({std::move(metric), each.covers_later_phases, std::move(instance)});
     };
-    if (each.is_on_demand) {
-      std::ranges::for_each(asked_instances_of(each, run.scenario), add);
-    } else {
-      add(metric_from(each.info));
+    if (!each.is_on_demand) add(metric_from(each.info));
+    for (const Metric& asked : asked_instances_of(each, scenario)) {
+      if (each.is_on_demand || !asked.selection().empty()) add(asked);
     }
   }
 }
 
-std::vector<OperationListener*> Measurement::listeners() const {
-  std::vector<OperationListener*> all;
+std::vector<RunListener*> Measurement::listeners() {
+  std::vector<RunListener*> all;
+  if (tier_meter_) all.push_back(&*tier_meter_);
+  if (statistics_) all.push_back(this);
   for (const Active& each : metrics_) {
-    if (auto* listener = dynamic_cast<OperationListener*>(each.instance.get()))
-      all.push_back(listener);
+    if (auto* listener = dynamic_cast<RunListener*>(each.instance.get())) all.push_back(listener);
   }
   return all;
+}
+
+void Measurement::line(const HistoryLine& line) {
+  const ClientOperation& op = *line.operation;
+  if (line.invocation) {
+    statistics_->began(op.invoked, run_.observer.history().open_count() - 1);
+  } else {
+    statistics_->ended(op.number, op.succeeded(), op.returned - op.invoked);
+  }
 }
 
 std::span<const Requirement> Measurement::bounds() const {
@@ -75,18 +94,17 @@ std::span<const Requirement> Measurement::bounds() const {
   return run_.scenario.expect->bounds;
 }
 
-Report Measurement::end_duration(std::vector<TierReport> tiers) {
+Report Measurement::end_duration() {
   service_.emplace(run_);
   values_ = {};
   is_cut_short_ = run_.status.is_cut_short || run_.scenario.length() < run_.scenario.duration;
   followed_.assign(bounds().size(), std::nullopt);
   std::optional<Continuation> copy;
   if (is_copy_worthwhile(run_)) copy.emplace(run_);
-  aftermath_ = copy ? copy->finish_open_requests() : estimate_aftermath(run_);
+  requests_ = copy ? copy->finish_open_requests() : estimate_open_requests(run_);
   service_report_ = service_report_of(measured_run());
-  service_report_.tiers = std::move(tiers);
+  if (tier_meter_) service_report_.tiers = tier_meter_->reports(run_.world);
   spared_leader_group_size_ = spared_leader_group_size(run_, *service_);
-  throughput_ = run_.observer.metrics().throughput(run_.world.now());
   Report report = copy ? follow_bounds(*copy) : Report{};
   report.add(measure(/*later_phases=*/false));
   return report;
@@ -135,10 +153,14 @@ Report Measurement::end_run(MetricValues of_meters) {
 }
 
 RunMetrics Measurement::run_metrics(MetricValues values) const {
-  if (run_.scenario.has_template()) return {{}, std::move(values), spared_leader_group_size_};
-  return {{aftermath_.latencies, aftermath_.failure_latencies, throughput_},
-          std::move(values),
-          spared_leader_group_size_};
+  RunMetrics metrics{{}, std::move(values), spared_leader_group_size_};
+  if (run_.scenario.has_template()) return metrics;
+  metrics.requests = requests_->all().requests();
+  for (const Metric& each : run_.scenario.asked_metrics) {
+    if (each.is_pooled() && !each.selection().empty())
+      metrics.selected[each.selection()] = requests_->of(each).requests();
+  }
+  return metrics;
 }
 
 std::vector<MetricValue> Measurement::values_of_bounds(const RunMetrics& metrics) const {

@@ -6,24 +6,27 @@
 #include <vector>
 
 #include "sim/run/metrics/run_metric.h"
+#include "sim/run/metrics/tier_meter.h"
 
 namespace ballast {
 
 // Call the functions in the order in which they are declared.
-class Measurement {
+class Measurement final : private RunListener {
  public:
   Measurement(const RunView& run, const HealingReport& healing);
 
-  // Returns the metrics that need each line of the history.
-  std::vector<OperationListener*> listeners() const;
+  // These must listen until the end of the duration.
+  std::vector<RunListener*> listeners();
+  // Each of these two is null unless the run needs it.
+  TierMeter* tier_meter() { return tier_meter_ ? &*tier_meter_ : nullptr; }
+  SteadyState* statistics() { return statistics_ ? &*statistics_ : nullptr; }
 
   // Measures the duration, which has just ended. That may take long, and throw Cancelled. A second
   // call then begins anew, and is quick if the run has been stopped.
-  Report end_duration(std::vector<TierReport> tiers);
+  Report end_duration();
   MeasuredRun measured_run() const {
-    return {run_, service_.value(), aftermath_, healing_, service_report_.tiers};
+    return {run_, service_.value(), requests_.value(), healing_, service_report_.tiers};
   }
-  const MetricValues& values() const { return values_; }
   const ServiceReport& service_report() const { return service_report_; }
 
   // Measures the metrics that cover the later phases too, and reports all values. A value of the
@@ -42,6 +45,7 @@ class Measurement {
     std::unique_ptr<RunMetric> instance;
   };
 
+  void line(const HistoryLine& line) override;
   std::span<const Requirement> bounds() const;
   Report measure(bool later_phases);
   Report follow_bounds(Continuation& copy);
@@ -49,11 +53,12 @@ class Measurement {
   const RunView run_;
   const HealingReport& healing_;
   std::vector<Active> metrics_;
+  std::optional<TierMeter> tier_meter_;
+  std::optional<SteadyState> statistics_;
   std::optional<Service> service_;
-  Aftermath aftermath_;
+  std::optional<ClientMetrics> requests_;
   ServiceReport service_report_;
   std::uint32_t spared_leader_group_size_ = 0;
-  Throughput throughput_;
   bool is_cut_short_ = false;  // The duration has not come to its end.
   MetricValues values_;
   // Has an element for each bound, which is set if the metric has followed a copy of the run.

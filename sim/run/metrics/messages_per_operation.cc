@@ -12,7 +12,7 @@ class MessagesPerOperation final : public RunMetric {
       if (run.service.has_node(node)) messages += run.world.machine(node).messages_sent;
     }
     return MetricValue::quotient(MetricUnit::number, messages,
-                                 run.observer.metrics().throughput(run.world.now()).ok);
+                                 run.requests.all().requests().throughput.ok);
   }
 };
 

@@ -13,8 +13,9 @@ Duration downtime_since(Time since, const Outage& outage) {
 }
 
 // `since` shortens only the outage before the first success.
-std::optional<Duration> longest_downtime(const MeasuredRun& run, OutageOf which, Time since) {
-  const OutageTracker& outages = run.observer.metrics().outages(which);
+std::optional<Duration> longest_downtime(const MeasuredRun& run, const RequestTally& requests,
+                                         Time since) {
+  const OutageTracker& outages = requests.outages_within_duration();
   const std::optional<Outage> longest = outages.longest(run.world.now());
   if (!longest) return std::nullopt;
   if (!longest->is_first) return longest->downtime();
@@ -39,31 +40,32 @@ MetricValue unfinished_outage(Duration length) {
   return MetricValue::at_least(length).because("outage_unfinished", "the run ends in an outage");
 }
 
-template <OutageOf Which>
-class LongestOutage final : public RunMetric {
+class LongestOutage : public RunMetric {
  public:
-  MetricValue value(const MeasuredRun& run) const override {
-    return with_remark(longest_outage(run, Which), run);
-  }
+  LongestOutage(const RunView&, const Metric& metric) : metric_(metric) {}
 
+  MetricValue value(const MeasuredRun& run) const override {
+    return longest_outage(run, tally_in(run.requests));
+  }
   MetricValue follow(const MeasuredRun& run, Continuation& copy,
                      const Requirement& bound) const override {
-    return with_remark(longest_outage(run, Which, copy, bound.as_duration()), run);
+    return longest_outage(run, tally_in(copy.simulation().observer.metrics()), copy,
+                          bound.as_duration());
   }
-
   bool only_grows() const override { return true; }
 
  private:
-  static MetricValue with_remark(MetricValue value, const MeasuredRun& run) {
-    if (Which != OutageOf::all_requests || !value.is_exact()) return value;
-    const Outage longest = *run.observer.metrics().outages().longest(run.world.now());
-    if (longest.is_first && MetricValue::exact(longest.downtime()).value == value.value)
-      value.why = "before the first answer (see workload.start)";
-    return value;
-  }
+  virtual const RequestTally& tally_in(const ClientMetrics& all) const { return all.of(metric_); }
+
+  Metric metric_;
 };
 
-const RegisterMetric<LongestOutage<OutageOf::all_requests>> longest_outage_metric(
+class WriteOutage final : public LongestOutage {
+  using LongestOutage::LongestOutage;
+  const RequestTally& tally_in(const ClientMetrics& all) const override { return all.writes(); }
+};
+
+const RegisterMetric<LongestOutage> longest_outage_metric(
     {.info = {.name = "longest_outage",
               .unit = MetricUnit::duration,
               .summary = "The longest downtime: a period in which requests waited or failed, and "
@@ -71,9 +73,10 @@ const RegisterMetric<LongestOutage<OutageOf::all_requests>> longest_outage_metri
                          "the crash of a client, does not count.",
               .shown = MetricShown::after_trouble,
               .is_guardrail = true},
-     .rank = 10});
+     .rank = 10,
+     .tags = MetricTags::all_but_outcome});
 
-const RegisterMetric<LongestOutage<OutageOf::writes>> write_outage_metric(
+const RegisterMetric<WriteOutage> write_outage_metric(
     {.info = {.name = "write_outage",
               .unit = MetricUnit::duration,
               .summary = "The same as longest_outage, for the operations that change data.",
@@ -82,20 +85,21 @@ const RegisterMetric<LongestOutage<OutageOf::writes>> write_outage_metric(
 
 }  // namespace
 
-MetricValue longest_outage(const MeasuredRun& run, OutageOf which, Time since) {
-  const std::optional<Duration> length = longest_downtime(run, which, since);
-  if (!length && which == OutageOf::all_requests) return no_requests();
-  if (!length)
-    return MetricValue{}.because("no_writes", "no operation changed data",
-                                 "add writes to workload.operations");
-  return run.aftermath.of(which).is_down ? unfinished_outage(*length) : MetricValue::exact(*length);
+MetricValue longest_outage(const MeasuredRun& run, const RequestTally& requests, Time since) {
+  if (const std::optional<Duration> length = longest_downtime(run, requests, since))
+    return requests.is_down() ? unfinished_outage(*length) : MetricValue::exact(*length);
+  if (!requests.selection().has_only_writes) return no_requests();
+  return MetricValue{}.because("no_writes", "no operation changed data",
+                               "add writes to workload.operations");
 }
 
-MetricValue longest_outage(const MeasuredRun& run, OutageOf which, Continuation& copy,
+MetricValue longest_outage(const MeasuredRun& run, const RequestTally& requests, Continuation& copy,
                            Duration bound, Time since) {
-  const std::optional<Duration> within_run = longest_downtime(run, which, since);
-  if (!within_run) return longest_outage(run, which, since);
-  const auto last = [&] { return copy.final_outage(which); };
+  const std::optional<Duration> within_run = longest_downtime(run, requests, since);
+  if (!within_run) return longest_outage(run, requests, since);
+  const auto last = [&] {
+    return requests.final_outage(copy.now(), run.scenario.workload->may_be_over(copy.now()));
+  };
   const auto last_length = [&] {
     return downtime_since(last().outage.is_first ? since : Time{}, last().outage);
   };

@@ -26,13 +26,13 @@ namespace ballast {
 // before a check has healed any fault.
 struct MeasuredRun : RunView {
   const Service& service;
-  const Aftermath& aftermath;
-  const HealingReport& healing;          // Only the later phases fill it in.
+  const ClientMetrics& requests;  // They include the ends of the open requests; see aftermath.h.
+  const HealingReport& healing;   // Only the later phases fill it in.
   const std::vector<TierReport>& tiers;  // See MetricNeeds::tiers.
 };
 
 // A run has one object of each metric. The constructor takes nothing, or `(const RunView&, const
-// Metric&)`. A metric that also derives from OperationListener gets each line of the history.
+// Metric&)`. A metric that also derives from RunListener listens until the end of the duration.
 class RunMetric {
  public:
   virtual ~RunMetric() = default;

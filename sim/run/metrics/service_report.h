@@ -3,25 +3,15 @@
 
 #include <cstdint>
 #include <optional>
-#include <set>
+#include <vector>
 
-#include "sim/base/ids.h"
-#include "sim/measure/availability.h"
 #include "sim/measure/histogram.h"
 #include "sim/measure/outages.h"
 #include "sim/run/metrics/failure_table.h"
-#include "sim/run/metrics/slow_requests.h"
+#include "sim/run/metrics/request_tally.h"
 #include "sim/run/metrics/tier_report.h"
 
 namespace ballast {
-
-// Says what became of the requests that were open at the end of the duration; see aftermath.h.
-struct OpenRequests {
-  std::uint64_t failures = 0;
-  std::set<NodeId> failing_clients;
-  bool are_estimated = false;      // The requests were not simulated to their end.
-  AvailabilityTally availability;  // They add this much to the availability.
-};
 
 struct ServiceReport {
   Time measured_until;  // The duration ended here, before a check healed the faults.
@@ -35,8 +25,7 @@ struct ServiceReport {
   std::vector<TierReport> tiers;
   // The rows add up to the failed requests, including those that were open at the end.
   std::vector<FailureRow> failures;
-  // This is empty unless the recorder wants it; see SlowRequestMeter::suits().
-  SlowRequests slowest;
+  std::vector<SelectedRequests> phases;  // See ClientMetrics::phases().
 };
 
 }  // namespace ballast

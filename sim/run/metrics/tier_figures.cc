@@ -3,6 +3,7 @@
 
 #include "sim/base/text.h"
 #include "sim/run/metrics/run_metric.h"
+#include "sim/run/metrics/tier_meter.h"
 
 namespace ballast {
 namespace {
@@ -11,7 +12,7 @@ using TierFigure = MetricValue (*)(const TierReport& tier, const MeasuredRun& ru
 
 MetricValue per_second(std::uint64_t count, const MeasuredRun& run) {
   return MetricValue::quotient(MetricUnit::number, Wide{count} * static_cast<Wide>((1_s).ns),
-                               run.observer.metrics().throughput(run.world.now()).ns);
+                               run.requests.all().requests().throughput.ns);
 }
 
 MetricValue gives_no_answers(const TierReport& tier) {
@@ -59,28 +60,41 @@ MetricValue p99_of(const TierReport& tier, const MeasuredRun&) {
   return tier_latency(tier, {99, 100});
 }
 
+// A figure with a selection has a meter of its own.
 template <TierFigure Figure>
-class OfTier final : public RunMetric {
+class OfTier final : public RunMetric, public RunListener {
  public:
-  OfTier(const RunView&, const Metric& metric)
-      : group_(metric.name.substr(0, metric.name.rfind('.'))) {}
+  OfTier(const RunView& run, const Metric& metric)
+      : group_(metric.figure().substr(0, metric.figure().rfind('.'))) {
+    if (!metric.selection().empty() && run.scenario.workload)
+      meter_.emplace(run.scenario, selection_of(metric.selection(), run.scenario));
+  }
+
+  OccurrenceMask wants() const override { return meter_ ? meter_->wants() : 0; }
+  void see(const Occurrence& seen, const World& world) override { meter_->see(seen, world); }
 
   MetricValue value(const MeasuredRun& run) const override {
-    const auto tier = std::ranges::find(run.tiers, group_, &TierReport::group);
-    if (tier != run.tiers.end()) return Figure(*tier, run);
+    const std::vector<TierReport>& tiers = meter_ ? meter_->reports(run.world) : run.tiers;
+    const auto tier = std::ranges::find(tiers, group_, &TierReport::group);
+    if (tier != tiers.end()) return Figure(*tier, run);
     return MetricValue{}.because(
         "no_such_tier", formatted("no request of the workload leads to {}", in_quotes(group_)));
   }
 
  private:
   std::string group_;
+  std::optional<TierMeter> meter_;
 };
 
 template <TierFigure Figure>
 struct RegisterTierFigure : RegisterMetric<OfTier<Figure>> {
   explicit RegisterTierFigure(const MetricInfo& info)
       : RegisterMetric<OfTier<Figure>>(
-            {.info = info, .rank = 200, .needs = MetricNeeds::tiers, .is_on_demand = true}) {}
+            {.info = info,
+             .rank = 200,
+             .needs = MetricNeeds::tiers,
+             .tags = info.unit == MetricUnit::duration ? MetricTags::all : MetricTags::none,
+             .is_on_demand = true}) {}
 };
 
 const RegisterTierFigure<requests_of> tier_requests(

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "sim/kernel/stream.h"
 #include "sim/scenario/tiers.h"
 
 namespace ballast {
@@ -28,7 +29,8 @@ bool is_awaited_success(const Occurrence& received, bool is_replicated, const Wo
 
 }  // namespace
 
-TierMeter::TierMeter(const Scenario& scenario) {
+TierMeter::TierMeter(const Scenario& scenario, RequestSelection selection)
+    : selection_(std::move(selection)) {
   const std::vector<Group> groups = scenario.node_groups();
   for (const NodeGroup* group : tiers_from(scenario, scenario.workload_target())) {
     Tier& tier = tiers_.emplace_back();
@@ -40,13 +42,17 @@ TierMeter::TierMeter(const Scenario& scenario) {
   }
 }
 
+bool TierMeter::selects(const Occurrence& request, NodeId sender, const World& world) const {
+  const Command& command = payload_as<Request>(world.pools(), request.payload)->command;
+  return selection_.has_tags(command.operation, sender) && selection_.has_time(request.at);
+}
+
 TierMeter::Tier* TierMeter::tier_of(NodeId node) {
   const std::size_t* index = tier_indices_.find(node);
   return index == nullptr ? nullptr : &tiers_[*index];
 }
 
 void TierMeter::see(const Occurrence& seen, const World& world) {
-  if ((wants & mask_of(seen.what)) == 0) return;
   // A message or a timer is seen before its handler runs, so the queue is read one occurrence
   // later.
   read_queue(std::exchange(last_active_node_, seen.node), world);
@@ -60,7 +66,7 @@ void TierMeter::see(const Occurrence& seen, const World& world) {
   Tier* own = tier_of(seen.node);
   Tier* other = tier_of(seen.peer);
   if (own == other) return;
-  if (other != nullptr || seen.what == OccurrenceKind::dropped) track_transit(seen);
+  if (other != nullptr || seen.what == OccurrenceKind::dropped) track_transit(seen, world);
   if (seen.what == OccurrenceKind::held_up || seen.what == OccurrenceKind::dropped) return;
   const bool is_received = seen.what == OccurrenceKind::received;
   if (seen.payload.type == Pools::answer_type) {
@@ -83,8 +89,9 @@ void TierMeter::read_queue(NodeId node, const World& world) {
   present.max_queued = std::max(present.max_queued, present.queued);
 }
 
-void TierMeter::track_transit(const Occurrence& seen) {
+void TierMeter::track_transit(const Occurrence& seen, const World& world) {
   if (seen.what == OccurrenceKind::sent && seen.payload.type == Pools::request_type) {
+    if (!selects(seen, seen.node, world)) return;
     const std::span arrivals = std::span(seen.delivery->at).first(seen.delivery->arrivals);
     in_transit_[seen.message] = {seen.peer, seen.at,
                                  arrivals.empty() ? Time::max() : std::ranges::min(arrivals)};
@@ -105,7 +112,7 @@ void TierMeter::see_request_received(Tier& tier, const Occurrence& seen, const W
   ++tier.present.attempts;
   if (tier.seen_requests.find(request.id) == nullptr) tier.seen_requests[request.id] = false;
   const auto transit = in_transit_.extract(seen.message);
-  if (!tier.report.answers) return;
+  if (!tier.report.answers || !selects(seen, seen.peer, world)) return;
   unanswered_.emplace(std::pair(tier.nodes.front(), request.id),
                       Arrival{seen.node, requests.path(seen.payload.slot),
                               transit ? std::min(transit.mapped().due, seen.at) : seen.at});
@@ -114,14 +121,16 @@ void TierMeter::see_request_received(Tier& tier, const Occurrence& seen, const W
 // An answer belongs to the attempt at its node with its ticket. A store may answer from another
 // node, and a late answer may lack the ticket; the oldest of the closest matches counts then.
 void TierMeter::see_answer_sent(Tier& tier, const Occurrence& seen, const World& world) {
-  const RequestId request = world.pools().answers()[seen.payload.slot].request;
+  const Answer& answer = world.pools().answers()[seen.payload.slot];
   const ReturnPath path = world.pools().path_of(seen.payload);
-  const auto [first, last] = unanswered_.equal_range({tier.nodes.front(), request});
+  const auto [first, last] = unanswered_.equal_range({tier.nodes.front(), answer.request});
   if (first == last) return;
   const auto match = std::ranges::max_element(first, last, {}, [&](const auto& each) {
     return std::pair(each.second.path == path, each.second.node == seen.node);
   });
-  tier.report.latencies.record(seen.at - match->second.at);
+  const bool is_success = answer.response.outcome == Outcome::ok;
+  if (selection_.has_outcome(is_success ? RequestFailure{} : answer.failure(seen.node)))
+    tier.report.latencies.record(seen.at - match->second.at);
   unanswered_.erase(match);
 }
 

@@ -11,27 +11,30 @@
 #include "sim/base/hash_map.h"
 #include "sim/kernel/world.h"
 #include "sim/run/metrics/tier_report.h"
+#include "sim/run/run_listener.h"
 #include "sim/scenario/scenario.h"
+#include "sim/scenario/selection.h"
 
 namespace ballast {
 
-class TierMeter {
+class TierMeter final : public RunListener {
  public:
-  static constexpr OccurrenceMask wants =
-      mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::received) |
-      mask_of(OccurrenceKind::held_up) | mask_of(OccurrenceKind::dropped) |
-      mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::fired);
+  // The selection picks attempts by their operation, their sender, and the time of their arrival.
+  // Only the latencies are valid then. REQUIRES a validated scenario with a workload.
+  explicit TierMeter(const Scenario& scenario, RequestSelection selection = {});
 
-  // REQUIRES a validated scenario with a workload.
-  explicit TierMeter(const Scenario& scenario);
-
-  // Ignores the occurrences that it does not want.
-  void see(const Occurrence& seen, const World& world);
+  OccurrenceMask wants() const override {
+    return mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::received) |
+           mask_of(OccurrenceKind::held_up) | mask_of(OccurrenceKind::dropped) |
+           mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::fired);
+  }
+  void see(const Occurrence& seen, const World& world) override;
   // Ends the present interval, and looks at the queues.
   void end_interval(const World& world);
-  // Ends the last interval. The workload's target comes first, and each tier after its first
-  // caller.
-  std::vector<TierReport> finish(const World& world);
+  // The workload's target comes first, and each tier after its first caller.
+  std::vector<TierReport> reports(const World& world) const {
+    return TierMeter(*this).finish(world);
+  }
 
  private:
   struct Tier {
@@ -55,12 +58,15 @@ class TierMeter {
     Time due;
   };
 
+  std::vector<TierReport> finish(const World& world);
+  bool selects(const Occurrence& request, NodeId sender, const World& world) const;
   Tier* tier_of(NodeId node);
   void read_queue(NodeId node, const World& world);
-  void track_transit(const Occurrence& seen);
+  void track_transit(const Occurrence& seen, const World& world);
   void see_request_received(Tier& tier, const Occurrence& seen, const World& world);
   void see_answer_sent(Tier& tier, const Occurrence& seen, const World& world);
 
+  RequestSelection selection_;
   std::vector<Tier> tiers_;
   HashMap<NodeId, std::size_t> tier_indices_;
   HashMap<NodeId, std::uint64_t> queue_lengths_;  // TierInterval::queued is their sum for a tier.

@@ -7,13 +7,13 @@ namespace ballast {
 namespace {
 
 template <Resource Which>
-class Utilisation final : public RunMetric, public OperationListener {
+class Utilisation final : public RunMetric, public RunListener {
  public:
   Utilisation(const RunView& run, const Metric&) : run_(run) {}
 
   // The idle time before the first request, and after the last one of a finite workload, would
   // make each server look less busy.
-  void on_operation(const HistoryLine&) override {
+  void line(const HistoryLine&) override {
     if (since_.usage.empty()) since_ = mark_usage(run_.scenario, run_.world);
     if (is_workload_idle()) until_last_request_ = busiest_until_now();
   }

@@ -10,7 +10,7 @@ class AtMostOnceCheck final : public EventRunCheck {
  public:
   using EventRunCheck::EventRunCheck;
 
-  void on_event(const StatedFact& heard) override {
+  void hear(const StatedFact& heard) override {
     for (auto& [spec, first_by_key] : entries_) {
       if (!is_named(heard, spec.event)) continue;
       const std::optional<EventKey> key = key_of(heard, spec.key);

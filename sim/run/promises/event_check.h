@@ -27,10 +27,13 @@ struct EventOrigin {
 };
 
 // One object judges all entries of its kind in the scenario's list "check".
-class EventRunCheck : public RunCheck, public EventListener {
+class EventRunCheck : public RunCheck, public RunListener {
  public:
   using RunCheck::RunCheck;
   Watch watches() const override { return Watch::all_phases; }
+  FactSet wanted_facts() const override {
+    return facts_where([](const FactKind&) { return true; });
+  }
   void sum_up() override;
 
  protected:

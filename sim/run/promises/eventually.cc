@@ -21,7 +21,7 @@ class EventuallyCheck final : public EventRunCheck {
  public:
   using EventRunCheck::EventRunCheck;
 
-  void on_event(const StatedFact& heard) override {
+  void hear(const StatedFact& heard) override {
     for (Entry& entry : entries_) {
       const bool opens = is_named(heard, entry.spec.after);
       if (!opens && !is_named(heard, entry.spec.event)) continue;

@@ -16,7 +16,7 @@ class OneHolderCheck final : public EventRunCheck {
  public:
   using EventRunCheck::EventRunCheck;
 
-  void on_event(const StatedFact& heard) override {
+  void hear(const StatedFact& heard) override {
     for (Entry& entry : entries_) {
       const bool ends = is_named(heard, entry.spec.until);
       if (!ends && !is_named(heard, entry.spec.from)) continue;
@@ -28,10 +28,11 @@ class OneHolderCheck final : public EventRunCheck {
     }
   }
 
-  void on_crash(NodeId node) override {
+  OccurrenceMask wants() const override { return mask_of(OccurrenceKind::crashed); }
+  void see(const Occurrence& crash, const World& /*world*/) override {
     for (Entry& entry : entries_)
       std::erase_if(entry.hold_by_key,
-                    [&](const auto& each) { return each.second.since.node == node; });
+                    [&](const auto& each) { return each.second.since.node == crash.node; });
   }
 
   void finish() override {

@@ -10,9 +10,11 @@
 #include <utility>
 
 #include "sim/base/sort.h"
+#include "sim/check/decided_log.h"
 #include "sim/check/open_operations.h"
 #include "sim/history/history.h"
 #include "sim/run/run_check.h"
+#include "sim/run/safety/deliveries.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {
@@ -45,8 +47,7 @@ class KeyRecorder final : public Recorder {
  public:
   KeyRecorder(std::uint64_t key, EventId last) : key_(key), last_event_(last) {}
 
-  OccurrenceMask wants() const override { return 0; }
-  void see(const Occurrence&, const World&) override {}
+  bool wants_findings() const override { return false; }
   void line(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
     if (op.key != key_ || line.event > last_event_) return;
@@ -137,7 +138,7 @@ bool is_same_violation(const LinearizabilityResult& a, const LinearizabilityResu
   return a.answer == b.answer && a.key == b.key && a.at == b.at;
 }
 
-class LinearizableCheck final : public RunCheck {
+class LinearizableCheck final : public RunCheck, public RunListener {
  public:
   explicit LinearizableCheck(const RunView& run)
       : RunCheck(Linearizable::name, run),
@@ -147,6 +148,9 @@ class LinearizableCheck final : public RunCheck {
                                  !run.options.request_to_deduplicate
                              ? min_operations_per_check
                              : never) {
+    if (run.scenario.workload)
+      target_group_ =
+          static_cast<std::size_t>(&run.scenario.workload_target() - run.scenario.groups.data());
     if (options_.as_promised) stores_ = stores_of(run.scenario);
     if (!stores_.empty()) return;
     stores_ = {{{}, std::string(Linearizable::name)}};
@@ -156,8 +160,36 @@ class LinearizableCheck final : public RunCheck {
     }
   }
 
-  void judge_history_so_far(const KeptHistory& kept) override {
-    HistoryRecorder& history = kept.operations;
+  OccurrenceMask wants() const override {
+    return mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::booted);
+  }
+  bool wants_requests() const override { return true; }
+  void see(const Occurrence& seen, const World& world) override {
+    if (seen.what == OccurrenceKind::received) {
+      deliveries_.see(seen, world);
+    } else if (seen.what == OccurrenceKind::crashed) {
+      open_downtimes_[seen.node] = downtimes_.size();
+      downtimes_.push_back({seen.node, seen.at});
+    } else if (const auto down = open_downtimes_.take(seen.node)) {
+      downtimes_[*down].to = seen.at;
+    }
+  }
+
+  FactSet wanted_facts() const override {
+    static const FactSet wanted =
+        facts_where([](const FactKind& kind) { return kind.executes_command; }) |= facts<Decided>();
+    return wanted;
+  }
+  void hear(const StatedFact& heard) override {
+    if (run_.observer.group_of(heard.node) != target_group_) return;
+    const auto* decided = heard.fact->get_if<Decided>();
+    decided != nullptr ? log_.decide(*decided)
+                       : log_.execute(heard.fact->kind().executed(*heard.fact));
+  }
+
+  std::uint64_t bytes_held() const override { return deliveries_.bytes_held() + log_.bytes_held(); }
+
+  void judge_history_so_far(HistoryRecorder& history) override {
     if (history.kept_operations().size() < next_check_size_) return;
     Operations operations = history.kept_operations();
     const LinearizabilityResult result = check_history(stores_.front(), operations);
@@ -167,9 +199,9 @@ class LinearizableCheck final : public RunCheck {
     if (result.answer == Linearizability::unknown) return;
     had_state_dependent_answer_ =
         had_state_dependent_answer_ || has_state_dependent_answer(operations, model_);
-    run_.observer.decided_log().assign_slots(operations);
-    kept.decided_log.forget();
-    kept.deliveries.forget();
+    log_.assign_slots(operations);
+    log_.forget();
+    deliveries_.forget();
     history.keep_only(open_operations(operations, model_, run_.world.now()));
     dropped_successes_ += result.succeeded - succeeded_among(history.kept_operations());
     has_dropped_operations_ = true;
@@ -177,8 +209,8 @@ class LinearizableCheck final : public RunCheck {
     next_check_size_ = std::max(min_operations_per_check, 2 * history.kept_operations().size());
   }
 
-  void judge_history(const KeptHistory& kept) override {
-    Operations all = kept.operations.take();
+  void judge_history(HistoryRecorder& history) override {
+    Operations all = history.take();
     if (stores_.size() > 1) return check_each_store(all);
     if (stores_.front().promise.empty()) return;
     const LinearizabilityResult result = check_history(stores_.front(), all);
@@ -217,7 +249,7 @@ class LinearizableCheck final : public RunCheck {
   void check_each_store(const Operations& all) {
     std::vector<RequestDeliveries::ByRequest> requests_by_store;
     for (const Store& store : stores_)
-      requests_by_store.push_back(run_.observer.deliveries().executions(run_.scenario, store));
+      requests_by_store.push_back(deliveries_.executions(run_.scenario, store));
     for (std::size_t i = 0; i < stores_.size() && report_.violations.empty(); ++i) {
       if (stores_[i].promise.empty()) continue;
       Operations store_history;
@@ -250,9 +282,8 @@ class LinearizableCheck final : public RunCheck {
   }
 
   LinearizabilityResult check_history(const Store& store, Operations& operations) {
-    const DecidedLog& log = run_.observer.decided_log();
-    if (const auto result = check_in_log_order(operations, log.values(), model_)) return *result;
-    log.assign_slots(operations);
+    if (const auto result = check_in_log_order(operations, log_.values(), model_)) return *result;
+    log_.assign_slots(operations);
     return search_for_valid_order(store, operations);
   }
 
@@ -265,7 +296,7 @@ class LinearizableCheck final : public RunCheck {
     if (promises_weaker_model(store))
       return check_consistency(std::move(operations), store.promise, budget, model_, names);
     return check_linearizable(std::move(operations), {budget, explanation_budget()}, model_, names,
-                              run_.observer.downtimes());
+                              downtimes_);
   }
 
   // Returns a number of search steps that take about as long as the run has. A step costs a
@@ -339,15 +370,6 @@ class LinearizableCheck final : public RunCheck {
     why_store_untested_ = why;
   }
 
-  // Reruns the scenario up to the current time, and discards the log output of external programs.
-  RunOutcome rerun_until_now(Scenario scenario, RunOptions options) const {
-    scenario.until = run_.world.now() - Time{};
-    scenario.expect.reset();
-    options.reseed = run_.options.reseed;
-    const std::unique_ptr<ProgramLog> log = programs().listen(scenario);
-    return ballast::run(scenario, run_.demands, options);
-  }
-
   // Old operations were dropped to save memory, but the violation may involve one. So this reruns
   // the scenario to collect the key's whole history. If that fails the check too, it replaces
   // `operations` and `result`.
@@ -355,8 +377,11 @@ class LinearizableCheck final : public RunCheck {
                                  LinearizabilityResult& result) const {
     Scenario scenario = run_.scenario;
     scenario.check.linearizable.reset();
+    scenario.until = run_.world.now() - Time{};
+    scenario.expect.reset();
+    const std::unique_ptr<ProgramLog> discarded = programs().listen(scenario);
     KeyRecorder recorder(result.key, run_.world.last_event());
-    rerun_until_now(std::move(scenario), {.recorder = &recorder});
+    ballast::run(scenario, run_.demands, {.recorder = &recorder, .reseed = run_.options.reseed});
     LinearizabilityResult whole = search_for_valid_order(store, recorder.operations);
     if (whole.answer != Linearizability::no) return;
     result = std::move(whole);
@@ -367,7 +392,7 @@ class LinearizableCheck final : public RunCheck {
   // history again, and lets each update take effect as often as it was delivered.
   void recheck_with_duplicates(const Store& store, const Operations& operations,
                                LinearizabilityResult& result) {
-    const auto executions = run_.observer.deliveries().executions(run_.scenario, store);
+    const auto executions = deliveries_.executions(run_.scenario, store);
     std::vector<RepeatedUpdate> repeated;
     for (const ClientOperation& op : operations) {
       const auto found = executions.find(op.request);
@@ -400,7 +425,7 @@ class LinearizableCheck final : public RunCheck {
         return !is_same_violation(
             search_for_valid_order(store, with_repeats(operations, some), budget), result);
       };
-      report_duplicate_execution(last_needed(repeated, explains), store, result);
+      suspect_duplicate_execution(last_needed(repeated, explains), result);
     }
   }
 
@@ -409,8 +434,7 @@ class LinearizableCheck final : public RunCheck {
   bool explain_by_log(const Store& store, Operations operations,
                       const std::vector<RepeatedUpdate>& repeated, std::uint64_t budget,
                       LinearizabilityResult& result) {
-    std::vector<RepeatedUpdate> logged =
-        place_in_log(operations, repeated, run_.observer.decided_log());
+    std::vector<RepeatedUpdate> logged = place_in_log(operations, repeated, log_);
     if (logged.empty() || promises_weaker_model(store)) return false;
     const LinearizabilityResult lenient = check_by_log(store, with_repeats(operations, logged));
     if (lenient.answer != Linearizability::yes) return false;
@@ -432,7 +456,7 @@ class LinearizableCheck final : public RunCheck {
     const Operations with_suspect = with_repeats(prefix, {&suspect, 1});
     if (search_for_valid_order(store, with_suspect, budget).answer != Linearizability::yes)
       return false;
-    report_duplicate_execution(suspect, store, result);
+    suspect_duplicate_execution(suspect, result);
     return true;
   }
 
@@ -441,33 +465,31 @@ class LinearizableCheck final : public RunCheck {
     return search_for_valid_order(store, std::move(operations), /*budget=*/1);
   }
 
-  // Reports the violation as a duplicate execution of `update`. A real stale read of its value
-  // would look the same, so this first reruns the scenario with the duplicate suppressed. If the
-  // property is still violated there, `result` stays as it is.
-  void report_duplicate_execution(const RepeatedUpdate& update, const Store& store,
-                                  LinearizabilityResult& result) {
+  // A real stale read of the update's value would look the same, so sim/explain/duplicates.cc has
+  // to confirm this.
+  void suspect_duplicate_execution(const RepeatedUpdate& update,
+                                   const LinearizabilityResult& result) {
     const ClientOperation& op = *update.operation;
     const auto &first = update.arrivals[0], &second = update.arrivals[1];
-    const RunOutcome deduplicated_run = rerun_until_now(
-        run_.scenario, {.request_to_deduplicate = std::pair(op.request, second.event)});
-    if (!deduplicated_run.violations.empty() &&
-        deduplicated_run.violations.front().property == property_of(store))
-      return;
-    result.anomaly = name_of(history::ObjectAnomaly::duplicate_execution);
     Sentence headline("{}", title_of(history::ObjectAnomaly::duplicate_execution));
     headline += Sentence(": {}'s {}{} on key {} reached {} at {} and {} at {}; {}", op.client,
                          op.operation, op.value == 0 ? "" : " " + std::to_string(op.value),
                          KeyId{op.key}, first.to, first.at, second.to, second.at, result.symptom);
     for (const Subject subject : result.sentence.subjects()) headline.about(subject);
-    result.sentence = headline.about(op.request);
-    report_.evidence.duplicate_arrivals = {first.event, second.event};
-    report_.evidence.why_repeated =
-        run_.observer.deliveries().why_repeated(run_.scenario, op.request);
+    report_.evidence.suspect = {op.request,
+                                {first.event, second.event},
+                                headline.about(op.request),
+                                deliveries_.why_repeated(run_.scenario, op.request)};
   }
 
   const Linearizable& options_;
   history::Model model_;
   std::vector<Store> stores_;
+  std::optional<std::size_t> target_group_;
+  DecidedLog log_;  // This is the log of that group.
+  RequestDeliveries deliveries_;
+  std::vector<Downtime> downtimes_;
+  HashMap<NodeId, std::size_t> open_downtimes_;  // Maps a crashed node to its index in downtimes_.
   std::size_t next_check_size_;  // The history is checked when it has this many operations.
   // Says why the history has not tested a store, if other checks cover that store.
   std::optional<Note> why_store_untested_;

@@ -35,11 +35,13 @@ class Planner {
     plan.fail_fast = command_.fail_fast;
     plan.until_covered = command_.until_covered;
     plan.expect_violation = command_.expect_violation;
-    for (const Metric& each :
-         parse_metrics(command_.metrics, nameable_metrics_of_all(loaded_.scenarios))) {
-      for (Scenario& scenario : loaded_.scenarios) add_metrics(scenario.asked_metrics, {&each, 1});
+    for (const Metric& each : parse_metrics(command_.metrics, loaded_.scenarios)) {
+      for (Scenario& scenario : loaded_.scenarios) ask_for_metrics(scenario, {&each, 1});
       add_metrics(plan.metrics, {&each, 1});
       plan.asked_metrics.push_back(each.name);
+      if (!changes_workload(each)) continue;
+      for (SweepCell& cell : plan.cells)
+        cell.arguments.insert(cell.arguments.end(), {"--metrics", each.name});
     }
     plan.min_runs = command_.min_runs;
     plan.trace = command_.trace;

@@ -201,7 +201,7 @@ void write_sweep(const SweepResult& result, const std::string& resolved_scenario
   directory.write("report.html", sweep_page(summary, grid, result.sum().recoveries));
   directory.write("junit.xml", junit_xml(result));
   const auto latencies = [](const CellTotals& cell, const std::string& row_prefix) {
-    return latency_rows(cell.metrics.requests.answered, cell.metrics.requests.failed, row_prefix);
+    return latency_rows(cell.metrics.requests, row_prefix);
   };
   const auto elections = [](const CellTotals& cell, const std::string& row_prefix) {
     return histogram_rows(cell.failovers, row_prefix);

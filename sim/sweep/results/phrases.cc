@@ -8,8 +8,8 @@
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/output/grid_table.h"
-#include "sim/run/findings/program_notes.h"
 #include "sim/run/liveness/liveness.h"
+#include "sim/run/program_notes.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/notes.h"
 #include "sim/trials/interval.h"
@@ -281,7 +281,7 @@ GridTable grid_of(const SweepResult& result) {
       add_metrics(grid.metrics, {&plan.metrics[index], 1});
   }
   // Failed requests distort a latency, so they must stand beside it.
-  if (requests.failed.count() > 0 && std::ranges::any_of(grid.metrics, &Metric::is_latency))
+  if (requests.failed > 0 && std::ranges::any_of(grid.metrics, &Metric::is_latency))
     add_metrics(grid.metrics, {&plan.metrics[index_of(plan.metrics, failed_metric.info.name)], 1});
   for (std::size_t i = 0; i < plan.cells.size(); ++i) {
     for (const Metric& metric : grid.metrics)
@@ -488,7 +488,7 @@ std::string exercised_text(const CellTotals& totals) {
   const std::string work =
       totals.tallies.commands.empty()
           ? formatted("{} operations ok ({} failed{})", with_commas(totals.ok_operations),
-                      share_text(requests.failed.count(), requests.count()), open)
+                      share_text(requests.failed, requests.count()), open)
           : counted(totals.invoked_operations, "command");
   return formatted("{} events, {}, {}, {} {}, {}, {} fired", with_commas(totals.events), work,
                    counted(totals.elections, "election"), with_commas(totals.crashes),
@@ -566,7 +566,7 @@ ResultTable cell_data(const SweepResult& result) {
                            {"events", sum.events},
                            {"sim_ns", sum.sim_ns},
                            {"ok", sum.ok_operations},
-                           {"failed_share", share_cell(requests.failed.count(), requests.count())},
+                           {"failed_share", share_cell(requests.failed, requests.count())},
                            {"open_share", share_cell(sum.open_operations, sum.invoked_operations)},
                            {"ok_per_second", throughput_cell(requests)},
                            {"crashes", sum.crashes},
@@ -589,7 +589,7 @@ ResultTable cell_table(const SweepResult& result, std::optional<std::size_t> ful
   const bool has_backlog = std::ranges::any_of(result.totals().cells, [](const CellTotals& cell) {
     return is_backlog(cell.open_operations, cell.invoked_operations);
   });
-  if (result.sum().metrics.requests.failed.count() > 0 &&
+  if (result.sum().metrics.requests.failed > 0 &&
       std::ranges::any_of(grid.metrics, &Metric::is_latency))
     table.footnotes.emplace_back(failures_count);
   if (has_backlog)

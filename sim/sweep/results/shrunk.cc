@@ -76,7 +76,7 @@ std::string smallest_schedule_md(const ShrinkResult& shrunk, const std::string& 
 std::string to_text(const Ablation& ablation) {
   switch (ablation.answer) {
     case Ablation::Answer::holds:
-      return "holds";
+      return ablation.only_shifts_events ? "holds, but not with every seed" : "holds";
     case Ablation::Answer::inconclusive:
       return "inconclusive: " + ablation.detail;
     case Ablation::Answer::other_cause:

@@ -93,9 +93,10 @@ void shift_times_from(Scenario& scenario, Time from, Duration offset) {
   scenario.duration = std::max(moved(Time{} + scenario.duration) - Time{}, Fault::min_firing_gap);
   if (!scenario.workload) return;
   Workload& workload = *scenario.workload;
-  if (offset < Duration{}) workload.start = moved(Time{} + workload.start) - Time{};
+  if (offset < Duration{}) workload.start = moved(Time{} + workload.earliest_start()) - Time{};
   if (workload.stop) workload.stop = moved(Time{} + *workload.stop) - Time{};
-  if (workload.final_reads) workload.final_reads->at = moved(workload.final_reads->at);
+  if (workload.has_final_reads_within_duration())
+    workload.final_reads->at = moved(*workload.final_reads->at);
   if (!workload.script) return;
   for (ScriptedOperation& each : *workload.script) each.at = moved(each.at);
 }
@@ -224,8 +225,9 @@ class RandomEdit {
   // A stall keeps its random workload, because it needs requests until its deadline.
   bool start_workload_later() {
     Workload& workload = *scenario_.workload;
-    if (scenario_.has_template() || workload.start >= scenario_.duration) return false;
-    workload.start += uniform_up_to(scenario_.duration - workload.start);
+    if (scenario_.has_template() || workload.earliest_start() >= scenario_.duration) return false;
+    workload.start =
+        workload.earliest_start() + uniform_up_to(scenario_.duration - workload.earliest_start());
     return true;
   }
 

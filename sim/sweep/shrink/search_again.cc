@@ -68,7 +68,7 @@ std::uint64_t length_of_story(const FailingRun& run) {
            events_per_loss * random_losses(run);
   const Duration before = run.outcome.evidence.stall->since - Time{};
   const Duration idle =
-      run.scenario.workload ? std::min(run.scenario.workload->start, before) : before;
+      run.scenario.workload ? std::min(run.scenario.workload->earliest_start(), before) : before;
   const auto timeout = static_cast<std::uint64_t>(inactivity_timeout_of(run.scenario).ns) + 1;
   return Ratio{
       static_cast<std::uint64_t>(before.ns) + static_cast<std::uint64_t>((before - idle).ns),
@@ -168,8 +168,9 @@ Scenario with_single_fault(Scenario scenario, const Fault& fault, Duration margi
     if (from < to && to - from > margin) cut_time_span(scenario, from + margin, to - from - margin);
   };
   const Time end = saturating_add(fault.at, fault.lasts.value_or(Duration{}));
-  shorten(end, workload->final_reads ? workload->final_reads->at : Time{} + scenario.duration);
-  shorten(Time{} + workload->start, fault.at);
+  shorten(end, workload->has_final_reads_within_duration() ? *workload->final_reads->at
+                                                           : Time{} + scenario.duration);
+  shorten(Time{} + workload->earliest_start(), fault.at);
   return scenario;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/explain/needs.h"
 #include "sim/scenario/minimal.h"
 #include "sim/sweep/shrink/passes.h"
 #include "sim/sweep/shrink/strategy.h"
@@ -29,6 +30,20 @@ bool fails_with_whole_budget(shrinking::Search& search) {
   const shrinking::Evaluation result = search.evaluate(search.scenario());
   if (result.has_same_cause()) search.adopt(result.run);
   return result.has_same_cause() || result.kind == shrinking::Evaluation::Kind::not_run;
+}
+
+// REQUIRES that `without` holds with its own seed.
+Need need_of_item(const std::optional<Scenario>& without, shrinking::Search& search) {
+  const auto fails = [&](Scenario candidate, std::uint64_t variation) -> std::optional<bool> {
+    if (search.is_over()) return std::nullopt;
+    candidate.seed = mix(candidate.seed) + variation;
+    return search.evaluate(std::move(candidate)).has_same_cause();
+  };
+  const auto compare = [&](std::uint64_t variation) -> Trial {
+    if (variation == 0) return {.fails_without = false};
+    return {fails(search.scenario(), variation), fails(without.value(), variation)};
+  };
+  return need_of(compare, search.scenario().all_have(Ability::cheap_experiments) ? 2 : 0);
 }
 
 }  // namespace
@@ -107,6 +122,10 @@ std::vector<Ablation> ablation(const Scenario& failing, const RunOutcome& outcom
       else if (without_both == Kind::held || without_both == Kind::other_cause)
         effects[i].redundant_with.push_back(items.text(j));
     }
+  }
+  for (std::size_t i = 0; i < effects.size(); ++i) {
+    effects[i].only_shifts_events = effects[i].answer == Ablation::Answer::holds &&
+                                    need_of_item(items.without({i}), search) == Need::not_needed;
   }
   return effects;
 }

@@ -21,9 +21,9 @@
 #include <string>
 #include <vector>
 
-#include "sim/run/cause.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
+#include "sim/trials/cause.h"
 #include "sim/trials/worker_pool.h"
 
 namespace ballast {
@@ -81,6 +81,7 @@ struct Ablation {
   Answer answer = Answer::not_tried;
   std::string detail;
   std::vector<std::string> redundant_with;
+  bool only_shifts_events = false;  // It holds, but other seeds fail without the item too.
 };
 
 // Says why a search has ended. Unless it is complete, a smaller scenario may exist.

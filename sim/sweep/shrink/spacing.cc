@@ -31,11 +31,11 @@ std::vector<Span> request_spans(const Scenario& scenario, bool by_operation) {
       spans.push_back(
           {by_operation ? name_of(each.command().operation) : any_request, each.at, each.at});
   } else {
-    spans.push_back({any_request, Time{} + workload.start,
+    spans.push_back({any_request, Time{} + workload.earliest_start(),
                      workload.stop ? Time{} + *workload.stop : Time::max()});
   }
-  if (workload.final_reads)
-    spans.push_back({any_request, workload.final_reads->at, workload.final_reads->at});
+  if (workload.has_final_reads_within_duration())
+    spans.push_back({any_request, *workload.final_reads->at, *workload.final_reads->at});
   return spans;
 }
 

@@ -19,7 +19,7 @@ void use_script(Workload& workload, std::vector<ScriptedOperation> operations) {
   workload.script = std::move(operations);
   workload.arrivals = (workload.test_template ? Workload::for_template() : Workload{}).arrivals;
   workload.operations = {};
-  workload.start = {};
+  workload.start.reset();
   workload.stop.reset();
   workload.final_reads.reset();
   workload.read_after_restart = false;
@@ -62,9 +62,10 @@ Scenario with_revealing_workload(const Search& search, Operation update, Stream 
   const Workload& workload = *scenario.workload;
   const Duration timeout = std::min(inactivity_timeout_of(scenario), max_estimated_wait);
   const Time end = Time{} + scenario.duration;
-  const Time last_write = std::min({end, workload.final_reads ? workload.final_reads->at : end,
-                                    workload.stop ? Time{} + *workload.stop : end});
-  const Time first_write = std::min(Time{} + workload.start, last_write);
+  const Time last_write =
+      std::min({end, workload.final_reads ? workload.final_reads->at.value_or(end) : end,
+                workload.stop ? Time{} + *workload.stop : end});
+  const Time first_write = std::min(Time{} + workload.earliest_start(), last_write);
   const auto time_up_to = [&](Duration longest) {
     return Duration{
         static_cast<std::int64_t>(random.below(static_cast<std::uint64_t>(longest.ns) + 1))};

@@ -74,7 +74,7 @@ class AnyGroup(Case):
         direct["nodes"] = {"edge": balancer(["front"]), **direct["nodes"]}
         for scenario in (spares, direct):
             for seed in range(1, 7):
-                self.play(scenario, 0, seed=seed)
+                self.play(scenario, 0, seed=seed, options="--set workload.start=0s")
                 operations = self.summary()["operations"]
                 self.assertGreater(operations["ok"], 0.9 * operations["invoked"], seed)
 

@@ -7,19 +7,20 @@
 namespace ballast::replication {
 
 // Counts exactly: no write hides another, and the clients read all keys in the end.
-double lost_writes(const std::string& name, std::vector<std::string> settings) {
-  settings.insert(settings.end(), {"duration=8s", "workload.write_once=true",
-                                   R"(workload.final_reads={"at": "4s"})"});
-  return metric(held(name, settings), "lost_writes");
+double lost_writes(const std::string& name, std::vector<std::string> settings = {}) {
+  settings.insert(settings.end(), {"workload.write_once=true", "workload.final_reads={}"});
+  const RunOutcome outcome = held(name, settings);
+  REQUIRE(outcome.metrics.others.of("lost_writes").is_exact());
+  return metric(outcome, "lost_writes");
 }
 
 TEST_CASE("only asynchronous replication loses writes in a quick failover") {
-  CHECK(metric(held("failover"), "lost_writes") > 0);
+  CHECK(lost_writes("failover") > 0);
   for (const std::string scheme :
        {"semi_synchronous", "synchronous", "chain", "craq", "in_sync_replicas"}) {
     CAPTURE(scheme);
     const RunOutcome outcome = held("failover", {replica + "scheme=" + scheme});
-    CHECK(metric(outcome, "lost_writes") == 0);
+    CHECK(lost_writes("failover", {replica + "scheme=" + scheme}) == 0);
     CHECK(metric(outcome, "stale_reads") == 0);
     CHECK(metric(outcome, "write_outage") > 150);
     CHECK(metric(outcome, "write_outage") < 500);
@@ -32,7 +33,7 @@ TEST_CASE("the semi-synchronous timeout and unclean elections trade writes for a
     const RunOutcome lossy = run(shipped(name));
     const RunOutcome safe = held(name, {replica + name + off});
     CHECK(metric(lossy, "lost_writes") > 20);
-    CHECK(metric(safe, "lost_writes") == 0);
+    CHECK(lost_writes(name, {replica + name + off}) == 0);
     CHECK(metric(lossy, "write_outage") < 700);
     CHECK(metric(safe, "write_outage") > 900);
   }
@@ -58,7 +59,7 @@ TEST_CASE("lossy options state commits, so the checks of the log catch a needles
 
 TEST_CASE("unflushed entries are lost only with the whole in-sync set, in an unclean election") {
   const RunOutcome one = held("last_replica_standing");
-  CHECK(metric(one, "lost_writes") == 0);
+  CHECK(lost_writes("last_replica_standing") == 0);
   CHECK(metric(one, "unclean_elections") == 0);
   const std::string blackout = R"(faults=[{"at": "2s", "crash": [1, 2, 3], "for": "20ms"}])";
   const RunOutcome all = held("last_replica_standing", {blackout});
@@ -126,11 +127,11 @@ TEST_CASE("with a lock, the failover waits for the lock and not for the detector
 
 TEST_CASE("a backup that gets the lock yields to one with a more recent log") {
   // n2 falls behind, and n3 cannot reach the lock's agent until n2 has the lock.
-  const RunOutcome outcome =
-      held("lock_failover", {replica + "scheme=semi_synchronous",
-                             R"(faults=[{"at": "2s", "partition": [[1], [2]]},
-      {"at": "2s", "partition": [[3], [12]], "for": "1900ms"}, {"at": "3s", "crash": 1}])"});
-  CHECK(metric(outcome, "lost_writes") == 0);
+  const std::vector<std::string> lagging{replica + "scheme=semi_synchronous",
+                                         R"(faults=[{"at": "2s", "partition": [[1], [2]]},
+      {"at": "2s", "partition": [[3], [12]], "for": "1900ms"}, {"at": "3s", "crash": 1}])"};
+  const RunOutcome outcome = held("lock_failover", lagging);
+  CHECK(lost_writes("lock_failover", lagging) == 0);
   CHECK(metric(outcome, "write_outage") < 1300);  // the lock lapses twice
   CHECK(outcome.activity.elections() == 3);  // n1, n3, and the leader of the lock service's Raft
 }
@@ -140,20 +141,20 @@ TEST_CASE("a primary that cannot renew its lock stops taking writes") {
                                          "workload.timeout=1s",
                                          R"(faults=[{"at": "3s", "for": "4s", "partition":
           [[1, "c1", "c2"], [2, 3, "monitor", "store", "cell", "agent", "c3", "c4"]]}])"};
-  const double lost = metric(held("lock_failover", cut_off), "lost_writes");
+  const double lost = lost_writes("lock_failover", cut_off);
   CHECK(lost > 5);  // 25 writes a second for the 500 ms of the lock
   CHECK(lost < 25);
-  const RunOutcome no_service = held(
-      "lock_failover", {"duration=9s", R"(faults=[{"at": "3s", "crash": "cell", "for": "3s"}])"});
-  CHECK(metric(no_service, "write_outage") > 1500);
-  CHECK(metric(no_service, "lost_writes") == 0);
+  const std::vector<std::string> no_service{
+      "duration=9s", R"(faults=[{"at": "3s", "crash": "cell", "for": "3s"}])"};
+  CHECK(metric(held("lock_failover", no_service), "write_outage") > 1500);
+  CHECK(lost_writes("lock_failover", no_service) == 0);
 }
 
 TEST_CASE("a backup that lags too much is not promoted") {
   const std::string faults = R"(faults=[{"at": "1s", "partition": [[1], [2, 3]], "for": "1100ms"},
                                         {"at": "2s", "crash": 1, "for": "1s"}])";
   const RunOutcome waits = held("failover", {faults, replica + "max_lag_on_failover=50"});
-  CHECK(metric(waits, "lost_writes") == 0);
+  CHECK(lost_writes("failover", {faults, replica + "max_lag_on_failover=50"}) == 0);
   CHECK(metric(waits, "write_outage") > 1000);
   const RunOutcome promotes = held("failover", {faults, replica + "max_lag_on_failover=500"});
   CHECK(lost_writes("failover", {faults, replica + "max_lag_on_failover=500"}) > 50);
@@ -175,18 +176,18 @@ TEST_CASE("acks=1 halves the latency, and a clean election loses writes") {
   const RunOutcome all = held("failover", {kafka});
   const RunOutcome one = held("failover", {kafka, replica + "acks=leader"});
   CHECK(metric(one, "write_latency") < 0.6 * metric(all, "write_latency"));
-  CHECK(metric(one, "lost_writes") > 0);
+  CHECK(lost_writes("failover", {kafka, replica + "acks=leader"}) > 0);
   CHECK(metric(one, "unclean_elections") == 0);
 }
 
 TEST_CASE("an operator moves the primary within the in-sync set, and loses nothing") {
   const std::string move =
       R"({"at": "2s", "administer": {"nodes": 1, "command": "transfer_leadership", "node": 3}})";
-  const RunOutcome moved =
-      held("in_sync_replicas", {"faults=[" + move + R"(, {"at": "3s", "crash": 1}])"});
+  const std::string faults = "faults=[" + move + R"(, {"at": "3s", "crash": 1}])";
+  const RunOutcome moved = held("in_sync_replicas", {faults});
   CHECK(moved.activity.elections() ==
         2);  // n1 and n3; the later view without n1 only renews the term.
-  CHECK(metric(moved, "lost_writes") == 0);
+  CHECK(lost_writes("in_sync_replicas", {faults}) == 0);
   CHECK(metric(held("in_sync_replicas", {"faults=[" + move + "]"}), "write_outage") < 150);
   const std::string n3_is_out = R"(faults=[{"at": "1s", "crash": 3}, )" + move + "]";
   CHECK(held("in_sync_replicas", {n3_is_out, "faults.1.optional=true"}).activity.elections() == 1);
@@ -229,9 +230,11 @@ TEST_CASE("anti-entropy alone spreads writes to all replicas") {
 }
 
 TEST_CASE("a fast clock loses writes under last-write-wins, but not with vector clocks") {
-  CHECK(metric(held("last_write_wins"), "lost_writes") > 20);
-  CHECK(metric(held("last_write_wins", {"faults=[]"}), "lost_writes") == 0);
-  const RunOutcome clocks = held("last_write_wins", {store + "conflicts=vector_clocks"});
+  const std::string reads = "workload.final_reads={}";
+  CHECK(metric(held("last_write_wins", {reads}), "lost_writes") > 0);
+  CHECK(metric(held("last_write_wins"), "stale_reads") > 0.1);
+  CHECK(metric(held("last_write_wins", {reads, "faults=[]"}), "lost_writes") == 0);
+  const RunOutcome clocks = held("last_write_wins", {reads, store + "conflicts=vector_clocks"});
   CHECK(metric(clocks, "lost_writes") == 0);
   CHECK(metric(clocks, "stale_reads") == 0);
 }

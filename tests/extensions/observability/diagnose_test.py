@@ -157,7 +157,8 @@ class States(Case):
         self.assertEqual(self.observe([], **pool)["saturated"],
                          [{"resource": "workers", "places": ["n2", "n3", "n4"]}])
         report = self.observe([], cpu={"receive": "100us", "request": "2ms"},
-                              workload={"arrivals": self.SURGE, "operations": {"write": 1}})
+                              workload={"start": "0s", "arrivals": self.SURGE,
+                                        "operations": {"write": 1}})
         self.assertEqual(report["saturated"], [{"resource": "CPU", "places": ["n2"]}])
         self.assertEqual((report["verdict"], report["named"]), ("likely", ["clients"]))
 
@@ -223,7 +224,7 @@ class Boundary(Case):
             reached += set(included) - set(reached)
         self.assertEqual({path.split(".")[0] for path in reached if "sim/base/" not in path},
                          {*units, "sim/extensions/observability/diagnosis/telemetry",
-                          "sim/measure/histogram", "sim/measure/latency"})
+                          "sim/measure/latency"})
 
     def test_faults_that_look_alike_to_nodes_give_the_same_output(self):
         def output(*faults):

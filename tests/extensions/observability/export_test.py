@@ -171,7 +171,8 @@ class Spans(Case):
 class Paths(Case):
     def delays(self, *faults):
         self.given(**SKEW, faults=faults, workload={
-            "clients": 1, "arrivals": {"periodic": "5/s"}, "operations": {"write": 1}})
+            "clients": 1, "start": "0s", "arrivals": {"periodic": "5/s"},
+            "operations": {"write": 1}})
         return [(p["delay"], p["duration_ns"] / MS) for p in self.path("--request", 3)["path"]]
 
     def test_known_delays(self):

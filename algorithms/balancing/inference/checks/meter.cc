@@ -1,6 +1,6 @@
 // Measures inference as its clients see it, and the state of the servers.
 //
-// A failed request misses the objective, and counts as at least the client's timeout. A request
+// A failed request misses the objective, and ranks above all others in the times. A request
 // that is open at the end counts, with its times so far, if it can no longer meet the objective.
 //
 // Only the first token and the last travel as messages. The longest gap of an answer is therefore
@@ -112,11 +112,7 @@ class InferenceMeter final : public Meter {
     --unanswered_;
     last_return_ = heard.at;
     if (heard.at < objective_.from) return;
-    if (f.outcome != Completion::ok) {
-      const Time last = std::max(heard.at, saturating_add(open.sent, objective_.timeout));
-      if (has_gaps(open)) longest_.record(last - open.first);
-      return record(open, last);
-    }
+    if (f.outcome != Completion::ok) return record_failure(open);
     record(open, heard.at);
     const Duration stood = has_gaps(open) ? standstill(open, heard.at) : Duration{};
     if (has_gaps(open)) longest_.record(stood);
@@ -154,10 +150,10 @@ class InferenceMeter final : public Meter {
     summarise(first_, first_token, out);
     summarise(between_, between_tokens, out);
     if (longest_.count() > 0) {
-      out.set(longest_gap, longest_.max());
+      out.set(longest_gap, longest_.quantile({1, 1}));
       out.set(longest_gap_p99, longest_.quantile({99, 100}));
     }
-    if (whole_.count() > 0) out.set(request_mean, whole_.mean());
+    if (whole_.count() > 0) out.set(request_mean, mean_of_successes(whole_));
     out.set(tokens_per_second, Wide{tokens_} * 1'000'000'000, span);
     out.set(cache_hit_rate, cached_tokens_, prompt_tokens_);
     out.set(busy_share, busy_, span * servers_);
@@ -228,6 +224,15 @@ class InferenceMeter final : public Meter {
     if (has_gaps(open)) between_.record(gap(open, last));
     whole_.record(last - open.sent);
   }
+  void record_failure(const Open& open) {
+    open.first == Time::max() ? first_.record_failures(1) : first_.record(open.first - open.sent);
+    between_.record_failures(has_gaps(open));
+    longest_.record_failures(has_gaps(open));
+    whole_.record_failures(1);
+  }
+  static Duration mean_of_successes(const Histogram& times) {
+    return times.quantile({1, times.count()}) == Duration::max() ? Duration::max() : times.mean();
+  }
   void rest(Node& node, Time at) {
     const Time since = std::max(std::exchange(node.busy_since, Time::max()), objective_.from);
     if (since < at) busy_ += static_cast<Wide>((at - since).ns);
@@ -245,7 +250,7 @@ class InferenceMeter final : public Meter {
   }
   static void summarise(const Histogram& times, const MetricInfo (&metrics)[3], MetricValues& out) {
     if (times.count() == 0) return;
-    out.set(metrics[0], times.mean());
+    out.set(metrics[0], mean_of_successes(times));
     out.set(metrics[1], times.quantile({1, 2}));
     out.set(metrics[2], times.quantile({99, 100}));
   }

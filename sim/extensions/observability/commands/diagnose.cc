@@ -310,7 +310,8 @@ Objective objective_of(const Scenario& scenario, const Telemetry& telemetry) {
     const ChosenJobModel& jobs = scenario.workload->jobs;
     if (const std::optional<Duration> limit = jobs->stream_objective())
       return {usual.share, *limit,
-              saturating_add(Time{} + scenario.workload->start, jobs->warmup_time()), true};
+              saturating_add(Time{} + scenario.workload->earliest_start(), jobs->warmup_time()),
+              true};
   }
   if (!scenario.expect || has_outage(telemetry, usual)) return usual;
   for (const Requirement& each : scenario.expect->bounds) {

@@ -12,14 +12,14 @@
 namespace ballast {
 namespace {
 
-class MaelstromCheck final : public RunCheck, public OperationListener {
+class MaelstromCheck final : public RunCheck, public RunListener {
  public:
   MaelstromCheck(const RunView& run, const maelstrom::Options& options)
       : RunCheck(maelstrom::property, run),
         options_(options),
         servers_(run.scenario.server_count()) {}
 
-  void on_operation(const HistoryLine& line) override {
+  void line(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
     const maelstrom::Call& call = *maelstrom::find_call(run_.world, op.request);
     sends_ += line.invocation && op.operation == Operation::enqueue;

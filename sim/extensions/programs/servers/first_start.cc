@@ -12,7 +12,7 @@
 #include "sim/extensions/programs/servers/site.h"
 #include "sim/output/files/output.h"
 #include "sim/protocol/host/program_report.h"
-#include "sim/run/findings/program_notes.h"
+#include "sim/run/program_notes.h"
 #include "sim/run/run.h"
 #include "sim/scenario/programs.h"
 

@@ -145,7 +145,7 @@ void Composer::advance_stage(World& world) {
   if (opening != nullptr && successes_ == 0) return;
   stage_ = Stage::drivers;
   ready_before_faults_ = ready_nodes(world);
-  if (!workload_.script) next_arrival_ = std::max(now_, Time{} + workload_.start);
+  if (!workload_.script) next_arrival_ = std::max(now_, Time{} + workload_.earliest_start());
 }
 
 // The injector ends the faults that are active. A node may still be down after that, as after a
@@ -256,7 +256,8 @@ void Composer::start_batch(World& world) {
 
 void Composer::draw_next_arrival() {
   const Time end = Time{} + std::min(scenario_.duration, workload_.stop.value_or(Duration::max()));
-  const auto gap = arrivals_.next_delay(next_arrival_ - (Time{} + workload_.start), {1, 1});
+  const auto gap =
+      arrivals_.next_delay(next_arrival_ - (Time{} + workload_.earliest_start()), {1, 1});
   next_arrival_ = saturating_add(next_arrival_, gap.value_or(Duration::max()));
   if (next_arrival_ >= end) next_arrival_ = Time::max();
 }

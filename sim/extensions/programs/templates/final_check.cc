@@ -7,7 +7,7 @@
 #include "sim/extensions/programs/known_failures.h"
 #include "sim/extensions/programs/templates/composer.h"
 #include "sim/output/tallies.h"
-#include "sim/run/findings/program_notes.h"
+#include "sim/run/program_notes.h"
 #include "sim/run/run_check.h"
 #include "sim/run/run_claims.h"
 
@@ -154,7 +154,7 @@ class FinalCheck final : public RunCheck {
                formatted("{} failed in a known way, or its node ended", command.name)});
   }
 
-  const Composer& composer_ = static_cast<const Composer&>(*run_.driver);
+  const Composer& composer_ = static_cast<const Composer&>(*run_.simulation.driver);
   const Duration timeout_ = run_.scenario.workload->timeout;
   RunExtension* extension_ = nullptr;
   Time faults_over_at_;
@@ -165,7 +165,7 @@ class FinalCheck final : public RunCheck {
 };
 
 std::unique_ptr<RunCheck> make_final_check(const RunView& run) {
-  return run.driver != nullptr ? std::make_unique<FinalCheck>(run) : nullptr;
+  return run.simulation.driver != nullptr ? std::make_unique<FinalCheck>(run) : nullptr;
 }
 
 // This comes before `eventually`, which must also await the events of the last commands.

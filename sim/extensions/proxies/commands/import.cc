@@ -287,7 +287,7 @@ void postpone(Scenario& scenario, Duration by) {
   if (scenario.until) *scenario.until += by;
   for (Fault& fault : scenario.faults) fault.at += by;
   if (std::optional<Workload>& workload = scenario.workload) {
-    workload->start += by;
+    workload->start = workload->earliest_start() + by;
     if (workload->stop) *workload->stop += by;
     if (workload->script) {
       for (ScriptedOperation& each : *workload->script) each.at += by;

@@ -115,10 +115,14 @@ class Case:
             pathlib.Path("case.json").write_text(json.dumps(self.scenario(is_real, seed)))
             # A run without reads may be inconclusive, because it cannot test linearizability.
             done = simulator.ballast("run", "case.json", "--trace", "none", "--out", "out",
-                                     "--json", "--allow-programs", code=(0, 2))
+                                     "--json", "--allow-programs", "--set", "latency_limit=24h",
+                                     code=(0, 2))
             metrics = json.loads(done.stdout)["metrics"]
+            # The record has a number for each run, and the timeout for a p99 that has failed.
+            timeout = float(self.workload.get("timeout", "10s").removesuffix("s"))
             runs.append((1 - metrics["availability"], metrics["longest_outage_ns"] / 1e9,
-                         metrics["p99_ns"] / 1e9, metrics["elections"]))
+                         timeout if metrics["p99_ns"] is None else metrics["p99_ns"] / 1e9,
+                         metrics["elections"]))
         return {name: [round(value, 5) for value in values]
                 for name, values in zip(self.figures, zip(*runs))}
 

@@ -1,0 +1,84 @@
+#include "sim/run/metrics/request_tally.h"
+
+namespace ballast {
+
+RequestTally::RequestTally(const RequestSelection& selection,
+                           const AvailabilityTally& empty_availability)
+    : selection_(selection), selected_{selection}, empty_availability_(empty_availability) {}
+
+void RequestTally::record(const HistoryLine& line) {
+  const ClientOperation& op = *line.operation;
+  if (selects(op)) follow_outage(line);
+  if (line.invocation || (end_ && op.number >= end_->begun) || !selected_.add(op, line.failure))
+    return;
+  if (line.failure) {
+    ++failures_[line.failure];
+    failing_clients_.insert(op.client);
+    if (end_) ++end_->open_requests.failures;
+    if (!end_) last_failure_ = op.returned;
+  }
+  if (!end_ || line.is_abandoned) return;
+  AvailabilityTally& availability = end_->open_requests.availability;
+  availability.add(availability.is_good(op.succeeded(), op.returned - op.invoked),
+                   end_->at - op.invoked);
+}
+
+void RequestTally::follow_outage(const HistoryLine& line) {
+  const Outage* ended = outages_.record(line.what(), line.at());
+  begun_ += line.invocation && !end_;
+  if (end_ && end_->ended_outage) return;
+  if (!line.invocation) latest_request_.add(line.operation->invoked, line.operation->succeeded());
+  if (end_ && ended != nullptr) end_->ended_outage = *ended;
+}
+
+// The last request of a lossy service may have failed by chance. So the outage at the end must be
+// the longest one, or too long a streak for bad luck. And once the requests have ended, the service
+// may have recovered unnoticed.
+void RequestTally::end_duration(Time now, const Period& asking, std::uint64_t begun,
+                                bool may_be_over) {
+  selected_.close(asking);
+  End& end = end_.emplace(End{now, begun, outages_});
+  end.open_requests = {.count = outages_.open_requests(), .availability = empty_availability_};
+  const std::optional<Outage> last = outages_.ongoing(now);
+  if (!last) {
+    end.ended_outage.emplace();
+  } else if (last->to == now || (!may_be_over && selection_.has_time(now))) {
+    const std::uint64_t unserved = begun_ - requests().answered.count();
+    end.is_conclusive = outages_.longest(now)->is_final ||
+                        is_streak_significant(last->requests, unserved, begun_, begun_);
+  }
+}
+
+void RequestTally::give_up(const ClientOperation& op, Time now, Guess guess) {
+  if (!selects(op)) return;
+  OpenRequests& open = end_.value().open_requests;
+  open.are_estimated = true;
+  end_->has_overdue_request |= guess == Guess::is_overdue;
+  if (guess == Guess::fails) {
+    ClientOperation ended = op;
+    ended.returned = now;
+    record({.operation = &ended,
+            .event = {},
+            .failure = {FailureCause::of(FailureReason::unfinished), op.client}});
+  } else if (guess == Guess::is_overdue || now - op.invoked > open.availability.latency_limit) {
+    open.availability.add(false, end_->at - op.invoked);
+  }
+}
+
+bool RequestTally::is_down() const {
+  const End& end = end_.value();
+  return end.is_conclusive &&
+         (end.has_overdue_request || final_outage(end.at, false).outage.failures > 0);
+}
+
+// If the request that began last has succeeded, the service was alive after all the failed ones
+// were sent. An answer that merely arrived last may have been in flight when the service died.
+FinalOutage RequestTally::final_outage(Time now, bool may_be_over) const {
+  if (const std::optional<Outage>& ended = end_.value().ended_outage) return {*ended};
+  const Outage outage = outages_.ongoing(now).value();
+  if (outages_.open_requests() > 0) return {outage, /*has_ended=*/false};
+  if (outage.failures == 0 || now >= selection_.span.to) return {outage};
+  return {outage, may_be_over, may_be_over && latest_request_.has_failed()};
+}
+
+}  // namespace ballast

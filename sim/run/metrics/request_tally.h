@@ -1,0 +1,89 @@
+// Sums up what one selection of the clients' requests has met, in constant memory.
+#pragma once
+
+#include <optional>
+#include <set>
+
+#include "sim/measure/availability.h"
+#include "sim/scenario/selection.h"
+
+namespace ballast {
+
+// Says what became of the requests that were open at the end of the duration; see aftermath.h.
+struct OpenRequests {
+  std::uint64_t count = 0;
+  std::uint64_t failures = 0;
+  bool are_estimated = false;      // The requests were not simulated to their end.
+  AvailabilityTally availability;  // They add this much to the availability.
+};
+
+// Describes the outage that was under way at the end of the duration, as far as it is known.
+struct FinalOutage {
+  Outage outage;
+  // A success ends the outage. It also ends when no request is open, provided that none has failed
+  // or that no more may come.
+  bool has_ended = true;
+  bool outlasts_workload = false;  // It has ended only because the workload has.
+};
+
+// After end_duration(), a tally counts only the ends of the requests that were open then, and
+// follows only the outage that was under way.
+class RequestTally {
+ public:
+  RequestTally(const RequestSelection& selection, const AvailabilityTally& empty_availability);
+
+  void record(const HistoryLine& line);
+  // `asking` is the period of the workload, and `begun` counts all requests of the run so far.
+  void end_duration(Time now, const Period& asking, std::uint64_t begun, bool may_be_over);
+  // Accounts for an open request whose end will not be simulated. One that is overdue has waited
+  // for longer than any success.
+  enum class Guess : std::uint8_t { succeeds, is_overdue, fails };
+  void give_up(const ClientOperation& op, Time now, Guess guess);
+
+  const RequestSelection& selection() const { return selection_; }
+  const Requests& requests() const { return selected_.requests; }
+  const FailureCounts& failures() const { return failures_; }
+  const std::set<NodeId>& failing_clients() const { return failing_clients_; }
+  // These two leave out what happens after the duration.
+  std::uint64_t begun() const { return begun_; }
+  Time last_failure() const { return last_failure_; }
+  const LatestRequest& latest_request() const { return latest_request_; }
+  Time down_since() const { return outages_.down_since(); }
+
+  // All further functions REQUIRE end_duration().
+  const OutageTracker& outages_within_duration() const { return end_.value().outages; }
+  const OpenRequests& open_requests() const { return end_.value().open_requests; }
+  // Whether the service is down at the end. A request that merely waits is not enough.
+  bool is_down() const;
+  FinalOutage final_outage(Time now, bool may_be_over) const;
+
+ private:
+  struct End {
+    Time at;
+    std::uint64_t begun = 0;  // A request with a lower number has begun within the duration.
+    OutageTracker outages;
+    // The outage that was under way is more than bad luck, should its requests fail.
+    bool is_conclusive = false;
+    bool has_overdue_request = false;
+    OpenRequests open_requests = {};
+    std::optional<Outage> ended_outage = {};  // It is empty while that outage goes on.
+  };
+
+  bool selects(const ClientOperation& op) const {
+    return selection_.has_tags(op.operation, op.client) && selection_.has_time(op.invoked);
+  }
+  void follow_outage(const HistoryLine& line);
+
+  RequestSelection selection_;
+  SelectedRequests selected_;
+  AvailabilityTally empty_availability_;
+  FailureCounts failures_;
+  std::set<NodeId> failing_clients_;
+  std::uint64_t begun_ = 0;
+  Time last_failure_;
+  OutageTracker outages_;
+  LatestRequest latest_request_;
+  std::optional<End> end_;
+};
+
+}  // namespace ballast
