@@ -3,7 +3,6 @@ import argparse
 import json
 import os
 import re
-import re
 import sys
 
 import curve

@@ -147,7 +147,7 @@ export function followPointer(view, canvas, tip) {
     drag = null;
   };
   // The wheel scrolls the page until the diagram has the focus.
-  canvas.addRunListener("wheel", (event) => {
+  canvas.addEventListener("wheel", (event) => {
     if (document.activeElement !== canvas && !event.ctrlKey) return;
     event.preventDefault();
     tip.hidden = true;

@@ -47,14 +47,14 @@ function showRuns({ runs: packed, program, divergence }) {
     show(views.at(new URLSearchParams(text).has("full") ? 0 : -1));
   };
   restore(location.hash.slice(1));
-  addRunListener("hashchange", () => restore(location.hash.slice(1)));
-  addRunListener("message", ({ source, data }) => {
+  addEventListener("hashchange", () => restore(location.hash.slice(1)));
+  addEventListener("message", ({ source, data }) => {
     if (source === parent && data?.ballast === "moment") restore(String(data.moment));
   });
-  addRunListener("keydown", (event) => pressKey(active, event));
-  addRunListener("pointerdown", (event) => closeMenus(event.target));
+  addEventListener("keydown", (event) => pressKey(active, event));
+  addEventListener("pointerdown", (event) => closeMenus(event.target));
   for (const view of views) {
-    matchMedia("(prefers-color-scheme: dark)").addRunListener("change", () => view.redraw());
+    matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => view.redraw());
     new ResizeObserver(() => view.redraw()).observe(view.parts.diagram);
   }
   window.views = views; // for the console, and for tests
