@@ -144,6 +144,10 @@ QUESTIONS = {
         ("messages_per_operation", 25, "25"), "longest_outage_ns")}
 
 
+def number(text):
+    return float("inf" if text == "failed" else text)
+
+
 def brute_force(folder, axes, bounded, limit, objective):
     """Returns {label: (share of runs that miss the bound, the objective)} from 300 other seeds."""
     varied = [word for axis in axes for word in ("--vary", axis)]
@@ -156,8 +160,8 @@ def brute_force(folder, axes, bounded, limit, objective):
     for cell in cells:
         own = [run for run in runs if all(run[path] == cell[path] for path in paths)]
         label = " ".join(f"{axis.split('=')[0]}={cell[path]}" for axis, path in zip(axes, paths))
-        found[label] = (statistics.mean(run["verdict"] != "held" or float(run[bounded]) > limit
-                                        for run in own), float(cell[objective]))
+        found[label] = (statistics.mean(run["verdict"] != "held" or number(run[bounded]) > limit
+                                        for run in own), number(cell[objective]))
     return found
 
 

@@ -142,9 +142,9 @@ class Behaviour(unittest.TestCase):
                      faults=[{"at": "1s", "pause": 2, "for": "3s"}])
         self.assertEqual((run["longest_gap_ns"], run["within_objective"]), (3e9, 0.5))
 
-    def test_an_answer_that_breaks_off_stands_still_until_its_timeout(self):
+    def test_an_answer_that_breaks_off_has_failed(self):
         run = replay([line(0, 9, 9), line(500, 9, 1000)], faults=[{"at": "1s", "crash": 2}])
-        self.assertAlmostEqual(run["longest_gap_ns"], 60e9, delta=1e8)
+        self.assertIsNone(run["longest_gap_ns"])
 
     def test_a_turn_repeats_its_session(self):
         run = Run("formula", level="facts", duration="9s",
@@ -177,7 +177,7 @@ class Behaviour(unittest.TestCase):
         run = replay([good, slow, refused, overdue, undecided], gpu={"blocks": 9999},
                      duration="10s")
         self.assertEqual((run["within_objective"], run["goodput"]), (0.25, 0.1))
-        self.assertEqual(run["first_token_p99_ns"], 60e9)
+        self.assertIsNone(run["first_token_p99_ns"])
         strict = replay([good], "--set=workload.inference.objective.between_tokens=7ms")
         self.assertEqual(strict["within_objective"], 0)
 
