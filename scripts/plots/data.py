@@ -175,6 +175,10 @@ class Series:
         """A column of runs.csv, for the runs that have a value."""
         return [int(row[name]) for row in self.runs if row[name] not in NO_NUMBER]
 
+    def failed_runs(self, name: str) -> int:
+        """Counts the runs in which this latency lands on a failed request."""
+        return sum(row[name] == "failed" for row in self.runs)
+
     def backlog(self):
         """Whether many requests were open at the end."""
         return self.unfinished > FEW_OPEN

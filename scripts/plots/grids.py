@@ -46,7 +46,8 @@ def draw_latency(ax, lines, place):
             ax.plot(x, y, linestyle=dashes, label=line.label if dashes == "-" else None,
                     **line.look)
             low = [min(s.of_runs(name), default=np.nan) / 1e9 for s in line.cells]
-            high = [max(s.of_runs(name), default=np.nan) / 1e9 for s in line.cells]
+            high = [np.nan if s.failed_runs(name) else max(s.of_runs(name), default=np.nan) / 1e9
+                    for s in line.cells]
             if low != high:
                 ax.vlines(x, low, high, color=line.look["color"], linewidth=0.8, alpha=0.6)
     several = any(len(s.runs) > 1 for line in lines for s in line.cells)
@@ -315,7 +316,9 @@ def spread(results):
             style.log_time(ax.xaxis)
         ax.set_xlabel(label)
         ax.grid(axis="y", visible=False)
-    plots[0].set_yticks(range(len(series)), [style.named(s) for s in series])
+    plots[0].set_yticks(range(len(series)), [
+        style.named(s) + f"\np99 failed in {failed} more runs" * bool(failed)
+        for s in series for failed in [s.failed_runs("p99_ns")]])
     plots[0].invert_yaxis()
     plots[1].legend(loc="best")
     return fig

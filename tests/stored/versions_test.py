@@ -212,6 +212,13 @@ def test_a_stored_bound_on_availability_gets_a_latency_limit(folder):
     assert data("run", file, "--out", "out")["metrics"]["availability"] > 0.01
 
 
+def test_stored_clients_begin_at_once_and_get_no_final_reads(folder):
+    file = resolved_with({"workload": {}, "expect": {"lost_writes": 0}}, "models/run_raft", folder)
+    ballast("run", file, "--out", "out", code=2)
+    workload = json.loads((folder / "out/scenario.resolved.json").read_text())["workload"]
+    assert (workload["start"], workload["final_reads"]) == ("0s", None)
+
+
 @pytest.mark.needs("host")
 def test_a_stored_entry_for_a_whole_command_still_covers_its_errors(folder, allow_programs):
     files = {"t/serial_driver_a": ["#!/bin/sh", "mkdir once || exit 0", "echo oops", "exit 1"]}
