@@ -83,7 +83,7 @@ def latency_figure(kind, results, axis, place):
     The cells of a line ascend along the axis, so a curve that folds back shows. A single panel gets
     the failure rates above it, if any request failed.
     """
-    cells = sorted((s for s in results.series if s.failed is not None),
+    cells = sorted((s for s in results.series if s.failed or not np.isnan(s.column("p99_ns"))),
                    key=lambda s: number(s.values[axis]))
     if not cells:
         raise NoData(f"{kind}: there were no requests")

@@ -349,10 +349,11 @@ Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t se
     workload.arrivals = is_periodic ? Arrivals(Periodic{rate}) : Arrivals(Poisson{rate});
   }
   if (!s.faults.empty()) return s;
-  workload.start = start_of_workload(s);
   if (workload.final_reads) workload.final_reads->at.reset();
   workload.stop.reset();
-  s.duration = *workload.start + Duration{std::int64_t{1} << 52};  // 52 days; the window ends it
+  // The window ends the run long before these 52 days.
+  s.duration = workload.earliest_start() + Duration{std::int64_t{1} << 52};
+  workload.start = start_of_workload(s);
   return s;
 }
 
@@ -370,7 +371,7 @@ LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t s
     measured.trouble = violation_text(s, outcome);
     measured.ended = outcome.ended;
   } else if (!window.to || *window.to == *window.from) {
-    measured.trouble = outcome.cut_short && !outcome.reasons.empty()
+    measured.trouble = outcome.ended < Time{} + s.length() && !outcome.reasons.empty()
                            ? outcome.reasons.front().message
                            : "the run ended at " + to_text(outcome.ended) + ", before its window";
   }

@@ -70,7 +70,9 @@ Duration start_of_workload(const Scenario& scenario) {
   idle.workload->final_reads.reset();
   const std::unique_ptr<ProgramLog> discarded = programs().listen(idle);
   const Time elected = last_first_election(idle, groups);
-  return elected == Time{} ? Duration{} : elected - Time{} + round_trip(scenario) * 2;
+  const Duration ready = elected - Time{} + round_trip(scenario) * 2;
+  const Duration end = std::min(scenario.duration, workload.stop.value_or(Duration::max()));
+  return elected > Time{} && ready < end ? ready : Duration{};
 }
 
 }  // namespace ballast

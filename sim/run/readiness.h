@@ -9,8 +9,8 @@ namespace ballast {
 // after the last of its groups has elected its first leader, in a trial with this seed and without
 // the faults. So the first election is in no figure, but a fault that prolongs it is.
 //
-// A group that elects nobody delays nobody. Real servers have their start from a trial of their
-// own, when the scenario is read.
+// Nobody waits for a service that is not ready before the workload ends. Real servers have their
+// start from a trial of their own, when the scenario is read.
 Duration start_of_workload(const Scenario& scenario);
 
 }  // namespace ballast

@@ -205,13 +205,6 @@ std::optional<Note> why_no_success(const Scenario& scenario, const RunOutcome& o
   if (outcome.operations.invoked > 0) return Note("no_success", "no client operation succeeded");
   const Workload& workload = *scenario.workload;
   const Time start = outcome.workload_start;
-  if (workload.stop && Time{} + *workload.stop <= start) {
-    return Note("no_requests",
-                formatted("no operation was asked for: the service was ready at {}, after "
-                          "workload.stop; set workload.start",
-                          start),
-                "workload.start");
-  }
   if (workload.script || outcome.ended > start)
     return Note("no_requests", "no operation was asked for");
   return Note("ended_before_workload",

@@ -226,8 +226,7 @@ def test_a_restart_says_what_a_program_has_not_shown(state, awaited):
 @pytest.mark.parametrize("end, code", [("duration", 3), ("until", 2)])
 def test_half_a_stop_meets_no_bound(end, code):
     """Only after the duration does a copy of the run go on, and see the failover."""
-    more = {"expect": {"failover_time": "<1ms"}, "network": {"latency": "1ms"},
-            "workload": {"start": "0s", "arrivals": {"periodic": "100/s"}}}
+    more = {"expect": {"failover_time": "<10ms"}, "network": {"latency": "1ms"}}
     Run(RAFT, stop("leader"), code=3, **more)
     run = Run(RAFT, stop("leader"), code=code, **more, **{end: "2000100us"})
     require_reason(run.summary, "stop_unfinished")

@@ -359,6 +359,7 @@ class Counts(Case):
                                      "for": "10ms"}])
             missed = [each for each in self.lines("history.jsonl")
                       if (each["type"], each["f"]) == ("ok", "read") and each["value"] != 7]
+            missed = {each["key"] for each in missed}
             self.assertEqual((told["metrics"]["lost_writes"], len(missed)), (2, 2))
 
     def test_a_kill_says_that_it_tears_nothing(self):

@@ -362,7 +362,7 @@ class Figures(Case):
                  "nodes": {"e": {"algorithm": "endpoint", "config": {"service": "10ms"}}}}
         self.assertRegex(self.play(queue, 0), r"\b80\d \D*80\.\d %")
         self.assertRegex(self.sweep(queue, 1, 0, options="--profile none --vary rate=50/s,500/s"),
-                         r"500/s [\d .%s]* 80\.\d % open")
+                         r"500/s [\d .%s]* failed \(ok: [\d. s]*\) [\d .%]* 80\.\d % open")
         self.assertRegex((self.folder / "out/summary.md").read_text(), r"\| 80\.\d % open \|")
         self.assertRegex(self.command("compare s.json --vary rate=50/s,500/s --seeds 1..2", 0),
                          r"500/s: .*80\.\d %")
