@@ -105,7 +105,8 @@ Report Measurement::end_duration() {
   service_report_ = service_report_of(measured_run());
   if (tier_meter_) service_report_.tiers = tier_meter_->reports(run_.world);
   spared_leader_group_size_ = spared_leader_group_size(run_, *service_);
-  Report report = copy ? follow_bounds(*copy) : Report{};
+  // The clients of a run that was cut short send no more, so its copy would stretch an outage.
+  Report report = copy && !is_cut_short_ ? follow_bounds(*copy) : Report{};
   report.add(measure(/*later_phases=*/false));
   return report;
 }

@@ -24,12 +24,7 @@ std::optional<Duration> longest_downtime(const MeasuredRun& run, const RequestTa
       outages.longest_after_first_success(run.world.now()).value_or(Outage{}).downtime());
 }
 
-MetricValue outlasting_workload(const Scenario& scenario, Duration length) {
-  if (scenario.length() < scenario.duration) {
-    return MetricValue::at_least(length).because(
-        "outage_outlasts_workload",
-        formatted("the run was cut short at {}, during an outage", scenario.length()));
-  }
+MetricValue outlasting_workload(Duration length) {
   return MetricValue::at_least(length).because(
       "outage_outlasts_workload",
       "the last requests failed, and no later one shows whether the service came back",
@@ -106,8 +101,7 @@ MetricValue longest_outage(const MeasuredRun& run, const RequestTally& requests,
   while (!last().has_ended && last_length() <= bound && copy.step_towards(bound)) continue;
   const Duration length = std::max(*within_run, last_length());
   if (!last().has_ended) return unfinished_outage(length);
-  return last().outlasts_workload ? outlasting_workload(run.scenario, length)
-                                  : MetricValue::exact(length);
+  return last().outlasts_workload ? outlasting_workload(length) : MetricValue::exact(length);
 }
 
 }  // namespace ballast
