@@ -189,8 +189,9 @@ def failure_behind_known_test(random, is_broken):
                           "echo 'panic: nil map'", "echo 'Bail out!'", "exit 3",
                           "echo '# sums differ'", "echo '2 failed, 1 error in 0.1s'",
                           "echo 'signal: segmentation fault'; echo FAIL", "kill -34 $$"])
-    driver = ["mkdir first && exit 0", f"echo '{line.format('a')}'", flaw if is_broken else "",
-              "exit 1"]
+    before, after = random.choice([("", flaw), ("", flaw), ("echo 'ERROR the sums differ'", "")])
+    driver = ["mkdir first && exit 0", before if is_broken else "", f"echo '{line.format('a')}'",
+              after if is_broken else "", "exit 1"]
     return System(template({"serial_driver_a": driver},
                            known_failures=[f"exit of serial_driver_a: {test}"]),
                   earliest_cut=1200, bears_random_faults=False)

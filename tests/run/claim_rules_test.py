@@ -157,6 +157,23 @@ class Servers(simulator.Case):
             self.play(template({"serial_driver_a": [f"echo '{words}'", "exit 1"]}), 1)
             self.assertFalse(self.require_violation("assertion").get("known_as"))
 
+    def test_a_plain_line_that_may_follow_any_error_gets_no_entry(self):
+        for first, has_entry in ("port is busy", False), ("ERROR port is busy", True):
+            lines = [f"echo {first}", "echo giving up", "exit 1"]
+            for scenario, broken in ((template({"serial_driver_a": lines}), "assertion"),
+                                     ({"nodes": {"s": shell("sleep 1", *lines)}}, "server_ended")):
+                self.play(scenario, 1)
+                self.assertEqual(bool(self.require_violation(broken).get("known_as")), has_entry)
+
+    def test_an_error_before_the_report_of_a_known_test_counts(self):
+        crash = ["Traceback (most recent call last):", "  File a.py", "KeyError: 7"]
+        report = ["=== FAILURES ===", *crash, "FAILED t.py::a", "1 failed in 0.1s"]
+        for lines, code in (([*crash, *report], 1), (["ERROR the sums differ", *report], 1),
+                            ([*report, *crash, *report], 1), (["connecting", *report], 0)):
+            driver = ["mkdir first && exit 0", *(f"echo '{each}'" for each in lines), "exit 1"]
+            self.play(template({"serial_driver_a": driver}), code,
+                      known_failures=["exit of serial_driver_a: FAILED t.py::a"])
+
     def test_ordinary_output_beside_a_known_test_is_no_further_failure(self):
         for test, lines in (("FAILED t.py::a", ["Aborted order 7", "3 failed, 97 done", "{}"]),
                             ("--- FAIL: TestA", ["{}", "FAIL", "coverage: 50.0% of statements"]),

@@ -491,9 +491,9 @@ Value apply_answer(std::string_view line, const AnsweringNode& node) {
       r.error(ErrorCode::wrong_value, {}, "state is no object");
     }
   }
-  for (const char* key :
-       {"log", "goals", "voters", "forbidden", "report", "ended", "stopped", "succeeded",
-        "segfault", "signal", "last_words", "refused", "real_change", "command_ends"}) {
+  for (const char* key : {"log", "goals", "voters", "forbidden", "report", "ended", "stopped",
+                          "succeeded", "segfault", "signal", "last_words", "distinct_words",
+                          "refused", "real_change", "command_ends"}) {
     if (node.is_hosted) object.take(key);
   }
   object.finish();

@@ -4,6 +4,7 @@
 
 #include "sim/base/sentence.h"
 #include "sim/base/text.h"
+#include "sim/extensions/programs/last_words.h"
 #include "sim/extensions/programs/regex.h"
 
 namespace ballast::external {
@@ -27,30 +28,35 @@ std::string with_wildcards_for_numbers(std::string_view words) {
 }
 
 // Words without a plain one, such as "E12", would become wildcards alone, which match any failure.
-FailureName with_last_words(const std::string& prefix, std::string_view words) {
+FailureName with_last_words(const std::string& prefix, const LastWords& words) {
   static const Regex plain_word(R"(\b[A-Za-z]+\b)");
-  const std::string pattern = with_wildcards_for_numbers(words);
-  const std::string exact = prefix + std::string(words);
+  const std::string pattern = with_wildcards_for_numbers(words.text);
+  const std::string exact = prefix + words.text;
+  if (!words.are_distinct) return {exact, ""};
   return {exact, plain_word.search(pattern) ? prefix + pattern : exact};
 }
 
 }  // namespace
+
+LastWords LastWords::of(std::string_view log) {
+  return {last_words(log), has_distinct_last_words(log)};
+}
 
 FailureName FailureName::of_assertion(std::string_view message) {
   const std::string name = std::string(assertion_kind).append(message);
   return {name, name};
 }
 
-FailureName FailureName::of_exit(std::string_view command, std::string_view last_words) {
+FailureName FailureName::of_exit(std::string_view command, const LastWords& words) {
   const std::string name = std::string(exit_kind).append(command);
-  if (last_words.empty()) return {name, ""};
+  if (words.text.empty()) return {name, ""};
   // A command ends with these words whatever has failed: a bare exception, make's error, or a
   // count.
   static const Regex names_no_error(
       R"(^[\w.]*(?:Error|Exception)$|^g?make\S*: \*\*\*)"
       R"(|\b\d+ (?:tests? )?(?:failed|failing|failures?|errors?|passed)(?:$|[,.;)]| in ))");
-  FailureName failure = with_last_words(name + ": ", last_words);
-  if (names_no_error.search(last_words)) failure.suggested_entry.clear();
+  FailureName failure = with_last_words(name + ": ", words);
+  if (names_no_error.search(words.text)) failure.suggested_entry.clear();
   return failure;
 }
 
@@ -59,9 +65,9 @@ FailureName FailureName::of_hang(std::string_view command) {
   return {name, name};
 }
 
-FailureName FailureName::of_server_end(std::string_view last_words) {
+FailureName FailureName::of_server_end(const LastWords& words) {
   const std::string kind(server_end_kind);
-  return last_words.empty() ? FailureName{kind + "(none)", ""} : with_last_words(kind, last_words);
+  return words.text.empty() ? FailureName{kind + "(none)", ""} : with_last_words(kind, words);
 }
 
 bool KnownFailures::set_aside(const FailureName& failure, ProgramTallies& tallies) const {

@@ -18,10 +18,19 @@
 
 namespace ballast::external {
 
+struct LastWords {
+  // Reads the output of a command.
+  static LastWords of(std::string_view log);
+
+  std::string text;
+  bool are_distinct = false;  // See has_distinct_last_words().
+  BALLAST_DESCRIBE(LastWords, text, are_distinct);
+};
+
 struct FailureName {
   static FailureName of_assertion(std::string_view message);
-  static FailureName of_exit(std::string_view command, std::string_view last_words);
-  static FailureName of_server_end(std::string_view last_words);
+  static FailureName of_exit(std::string_view command, const LastWords& words);
+  static FailureName of_server_end(const LastWords& words);
   static FailureName of_hang(std::string_view command);
 
   std::string exact;

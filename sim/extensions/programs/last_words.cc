@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <optional>
 #include <vector>
 
 #include "sim/extensions/programs/child.h"
@@ -188,10 +189,8 @@ std::string worst_and_last_line(std::string_view log, std::size_t size_of_last_s
   return excerpt(words) + (last > quoted ? " ... " + excerpt(lines[last]) : "");
 }
 
-}  // namespace
-
-std::string last_words(std::string_view log, std::size_t size_of_last_step) {
-  const std::string_view whole_log = log;
+// Returns the exception, panic or report that ends the log.
+std::optional<std::string> crash_report(std::string_view log) {
   // Python shows the causes first, and each exception after its indented frames.
   std::size_t python = log.rfind("Traceback (most recent call last):\n");
   if (python == none) python = log.rfind("  File \"");  // a syntax error has no traceback
@@ -218,7 +217,24 @@ std::string last_words(std::string_view log, std::size_t size_of_last_step) {
     }
     if (is_node && is_underline(line)) return placed(message({}, log), log);
   }
-  return worst_and_last_line(whole_log, size_of_last_step);
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::string last_words(std::string_view log, std::size_t size_of_last_step) {
+  const std::optional<std::string> report = crash_report(log);
+  return report ? *report : worst_and_last_line(log, size_of_last_step);
+}
+
+bool has_error(std::string_view log) {
+  return crash_report(log) || std::ranges::any_of(telling_lines(log, nullptr), [](auto line) {
+           return entry_of(line).severity >= Severity::error;
+         });
+}
+
+bool has_distinct_last_words(std::string_view log) {
+  return has_error(log) || telling_lines(log, nullptr).size() == 1;
 }
 
 void RecentOutput::add(Time now, std::string output) {
@@ -230,13 +246,18 @@ void RecentOutput::add(Time now, std::string output) {
   steps_.push_back({now, std::move(output)});
 }
 
-std::string RecentOutput::last_words_since(Time since) const {
+std::string RecentOutput::output_since(Time since) const {
   std::string recent, all;
   for (const Step& step : steps_) {
     all += step.output;
     if (step.at > since) recent += step.output;
   }
-  return all.empty() ? "" : last_words(recent.empty() ? all : recent, steps_.back().output.size());
+  return recent.empty() ? all : recent;
+}
+
+std::string RecentOutput::last_words_since(Time since) const {
+  const std::string output = output_since(since);
+  return output.empty() ? "" : last_words(output, steps_.back().output.size());
 }
 
 }  // namespace ballast::external

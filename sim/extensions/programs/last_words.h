@@ -17,6 +17,13 @@ namespace ballast::external {
 // `size_of_last_step` bytes at the very instant of its end, and those are the most telling.
 std::string last_words(std::string_view log, std::size_t size_of_last_step = 0);
 
+// Whether the log has an exception, a panic, or a line of the level of an error.
+bool has_error(std::string_view log);
+
+// Whether the last words of this log tell its failure from others. A plain last line among several,
+// such as "giving up", may follow any error.
+bool has_distinct_last_words(std::string_view log);
+
 // Keeps the end of a server's output. A server may give its reason well before it ends, and Go
 // sleeps between the reason for a panic and its stacks.
 class RecentOutput {
@@ -25,6 +32,8 @@ class RecentOutput {
   void add(Time now, std::string output);
   // Returns the last words in the output after this time or, if there was none, in all of it.
   std::string last_words_since(Time since) const;
+  // Returns the output in which that function looks.
+  std::string output_since(Time since) const;
 
  private:
   struct Step {

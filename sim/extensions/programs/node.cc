@@ -660,7 +660,8 @@ class ProgramNode final : public Process, private ProgramView {
     const Value* ended = answer.find("ended");
     if (ended == nullptr) return note_joining();
     const std::string& words = get(answer, "last_words").text;
-    const FailureName failure = FailureName::of_server_end(words);
+    const FailureName failure =
+        FailureName::of_server_end({words, answer.find("distinct_words") != nullptr});
     // The last words before a signal need not name its cause.
     const bool is_crash = answer.find("signal") != nullptr;
     if (answer.find("stopped") == nullptr && !accept_end_of_outsider(answer, context) &&

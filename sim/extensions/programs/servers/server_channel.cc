@@ -128,9 +128,11 @@ class ServerChannel final : public Channel {
   }
 
   // All that a server has logged during its start may explain why that start has failed.
+  Time start_of_last_words() const {
+    return seen_.is_ready ? incarnation_->now() - longest_shutdown : Time{-1};
+  }
   std::string present_last_words() const {
-    const Time now = incarnation_->now();
-    return seen_.recent_output.last_words_since(seen_.is_ready ? now - longest_shutdown : Time{-1});
+    return seen_.recent_output.last_words_since(start_of_last_words());
   }
 
   // Returns the node's output, also if it ends or the host stops it.
@@ -177,6 +179,8 @@ class ServerChannel final : public Channel {
     if (is_exit_code_of_signal(error.exit_status)) w.member("signal", true);
     tells_of_kill_ = error.may_be_killed() && !incarnation_->is_stopping();
     w.member("last_words", words.empty() ? error.quote : words);
+    if (has_distinct_last_words(seen_.recent_output.output_since(start_of_last_words())))
+      w.member("distinct_words", true);
     return output;
   }
 

@@ -9,7 +9,6 @@
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/costs.h"
 #include "sim/extensions/programs/host/incarnation.h"
-#include "sim/extensions/programs/last_words.h"
 #include "sim/extensions/programs/line.h"
 
 namespace ballast::external {
@@ -27,18 +26,20 @@ std::int64_t number_of(const StartCommand& start) {
 std::vector<FailureName> failures_of(const CommandEnd& end) {
   const int code = end.exit_code();
   const std::string& command = end.start.command;
-  if (is_exit_code_of_signal(code) || tells_of_signal(end.words_after_tests)) return {};
+  if (is_exit_code_of_signal(code) ||
+      std::ranges::any_of(end.further_failures, tells_of_signal, &LastWords::text))
+    return {};
   if (end.failed_tests.empty()) return {FailureName::of_exit(command, end.last_words)};
   std::vector<FailureName> names;
   for (const std::string& test : end.failed_tests) {
-    FailureName& name = names.emplace_back(FailureName::of_exit(command, test));
+    FailureName& name = names.emplace_back(FailureName::of_exit(command, {test}));
     name.suggested_entry = name.exact;  // The numbers in a test's name tell it from other tests.
   }
-  if (!end.words_after_tests.empty()) {
-    names.push_back(FailureName::of_exit(command, end.words_after_tests));
-  } else if (!is_exit_code_of_tests(code, end.failed_tests.size())) {
+  for (const LastWords& words : end.further_failures)
+    names.push_back(FailureName::of_exit(command, words));
+  if (end.further_failures.empty() && !is_exit_code_of_tests(code, end.failed_tests.size())) {
     FailureName& name =
-        names.emplace_back(FailureName::of_exit(command, formatted("(exit code {})", code)));
+        names.emplace_back(FailureName::of_exit(command, {formatted("(exit code {})", code)}));
     name.suggested_entry = name.exact;
   }
   return names;
@@ -171,11 +172,11 @@ void CommandRunner::read_report(std::string_view line) {
   std::set<std::string>& survived = survived_gaps_[start.command];
   if (status == 0) return survived.insert(denied.begin(), denied.end());
   end.failed_tests = tests.failures();
-  end.last_words = last_words(joined(std::vector(lines.begin(), lines.end()), "\n") + '\n');
-  end.words_after_tests = tests.further_failure();
+  end.last_words = LastWords::of(joined(std::vector(lines.begin(), lines.end()), "\n") + '\n');
+  end.further_failures = tests.further_failures();
   std::vector<std::string> suspects;
   for (const std::string& gap : denied) {
-    if (gap == another_process || !survived.contains(gap) || blames_gap(end.last_words))
+    if (gap == another_process || !survived.contains(gap) || blames_gap(end.last_words.text))
       suspects.push_back(gap);
   }
   end.excuse = joined(suspects);

@@ -46,16 +46,16 @@ struct CommandEnd {
   StartCommand start;
   std::int64_t status = 0;  // This is as wait() gives it, or a negative errno if nothing has run.
   bool was_killed = false;  // The composer or a stop of the node has sent a signal.
-  std::string last_words;
-  std::vector<std::string> failed_tests;  // A test framework has named these in the output.
-  std::string words_after_tests;          // See TestReport::further_failure().
+  LastWords last_words;
+  std::vector<std::string> failed_tests;    // A test framework has named these in the output.
+  std::vector<LastWords> further_failures;  // See TestReport.
   std::string last_lines;
   std::string excuse;  // This names what Ballast has denied the node, and so may explain a failure.
   // Returns the status as a shell gives it.
   int exit_code() const;
   bool tells_of_kill() const;  // See Channel.
   BALLAST_DESCRIBE(CommandEnd, start, status, was_killed, last_words, failed_tests,
-                   words_after_tests, last_lines, excuse);
+                   further_failures, last_lines, excuse);
 };
 
 // --- The node's side -----------------------------------------------------------------------------

@@ -1,6 +1,7 @@
 #include "sim/extensions/programs/templates/test_reports.h"
 
 #include <array>
+#include <utility>
 
 #include "sim/base/sentence.h"
 #include "sim/extensions/programs/child.h"
@@ -11,6 +12,7 @@ namespace ballast::external {
 namespace {
 
 struct Framework {
+  Regex banner;   // A report begins with such a line, or else with its first failure.
   Regex failure;  // One of its groups names it.
   Regex report;   // This matches the other lines with which the framework may end.
 };
@@ -18,20 +20,22 @@ struct Framework {
 const std::array<Framework, 5>& frameworks() {
   static const std::array<Framework, 5> all{
       {// pytest; the parameters of a case may have blanks
-       {Regex(R"(^((?:FAILED|ERROR) \S+\.py[^\s\[]*\[.*?\])(?: - |\s*$))"
+       {Regex(R"(^=+ (?:test session starts|FAILURES|ERRORS) =+$)"),
+        Regex(R"(^((?:FAILED|ERROR) \S+\.py[^\s\[]*\[.*?\])(?: - |\s*$))"
               R"(|^((?:FAILED|ERROR) \S+\.py\S*|INTERNALERROR))"),
         Regex(R"(^!+ .* !+$)")},
        // unittest; a subtest has its parameters after the name
-       {Regex(R"(^((?:FAIL|ERROR): \w+ \([\w.]+\).*))"),
+       {Regex(R"(^\w+ \([\w.]+\) \.\.\. )"), Regex(R"(^((?:FAIL|ERROR): \w+ \([\w.]+\).*))"),
         Regex(R"(^(?:FAILED \(\w+=\d+|Ran \d+ tests? in))")},
        // go test; subtests are indented
-       {Regex(R"(^\s*(--- FAIL: \S+|FAIL\s+\S+ \[\w+ failed\]|(?:panic|fatal error): .*))"),
+       {Regex("^=== RUN "),
+        Regex(R"(^\s*(--- FAIL: \S+|FAIL\s+\S+ \[\w+ failed\]|(?:panic|fatal error): .*))"),
         Regex(R"(^(?:FAIL$|FAIL\t|ok  \t|\?   \t|coverage: |exit status \d+$))")},
        // cargo test
-       {Regex(R"(^(test .+ \.\.\. FAILED))"),
+       {Regex(R"(^running \d+ tests?$)"), Regex(R"(^(test .+ \.\.\. FAILED))"),
         Regex(R"(^(?:test result: |error: test failed|error: \d+ targets? failed|    `?-))")},
        // TAP
-       {Regex(R"(^\s*(not ok \d+.*|Bail out!.*))"),
+       {Regex("^TAP version "), Regex(R"(^\s*(not ok \d+.*|Bail out!.*))"),
         Regex(R"(^(?:(?:not )?ok \d+|1\.\.\d+|#|Result: FAIL$))")}}};
   return all;
 }
@@ -64,14 +68,27 @@ void TestReport::read(std::string_view line) {
     ++named_failures_;
     framework_ = i;
     follows_failure_ = true;
-    return rest_.clear();
+    return read_line_of_report(/*ends_report=*/false);
   }
-  if (!framework_ || line.empty()) return;
+  for (std::size_t i = 0; i < frameworks().size() && !is_in_report_; ++i) {
+    if (!frameworks()[i].banner.search(line)) continue;
+    framework_ = i;
+    return read_line_of_report(/*ends_report=*/false);
+  }
+  if (line.empty()) return;
   follows_failure_ &= line.front() == ' ' || line.front() == '\t';
-  if (is_summary(line) || frameworks()[*framework_].report.search(line)) return rest_.clear();
+  if (framework_ && (is_summary(line) || frameworks()[*framework_].report.search(line)))
+    return read_line_of_report(/*ends_report=*/true);
   constexpr std::size_t longest_rest = 1 << 16;
   if (rest_.size() > 2 * longest_rest) rest_.erase(0, rest_.size() - longest_rest);
   if (!follows_failure_) rest_.append(line) += '\n';
+}
+
+// The errors within a report are those of its failed tests.
+void TestReport::read_line_of_report(bool ends_report) {
+  if (!std::exchange(is_in_report_, !ends_report) && has_error(rest_))
+    errors_.push_back(LastWords::of(rest_));
+  rest_.clear();
 }
 
 void TestReport::count(std::string_view line) {
@@ -84,14 +101,16 @@ void TestReport::count(std::string_view line) {
   }
 }
 
-std::string TestReport::further_failure() const {
-  if (!death_.empty()) return death_;
-  if (std::string words = last_words(rest_); !words.empty()) return words;
+std::vector<LastWords> TestReport::further_failures() const {
+  std::vector<LastWords> all = errors_;
+  if (!death_.empty()) all.push_back({death_});
+  if (LastWords words = LastWords::of(rest_); !words.text.empty()) all.push_back(std::move(words));
   if (counted_failures_ > named_failures_)
-    return formatted("({} failures are counted, and {} named)", counted_failures_, named_failures_);
+    all.push_back(
+        {formatted("({} failures are counted, and {} named)", counted_failures_, named_failures_)});
   if (tap_tests_ < planned_tap_tests_)
-    return formatted("({} of {} planned tests have run)", tap_tests_, planned_tap_tests_);
-  return {};
+    all.push_back({formatted("({} of {} planned tests have run)", tap_tests_, planned_tap_tests_)});
+  return all;
 }
 
 bool is_exit_code_of_tests(int code, std::size_t failed_tests) {

@@ -9,6 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/extensions/programs/known_failures.h"
+
 namespace ballast::external {
 
 class TestReport {
@@ -18,18 +20,21 @@ class TestReport {
 
   // Returns the words with which lines have named a failed test, or another failure.
   std::vector<std::string> failures() const { return {failures_.begin(), failures_.end()}; }
-  // Returns what shows that those are not all: a death, the last words after the framework's
-  // report, or a count that does not fit. Otherwise the text is empty.
-  std::string further_failure() const;
+  // Returns what shows that those are not all: a death, an error outside the frameworks' reports,
+  // any words after the last report, or a count that does not fit.
+  std::vector<LastWords> further_failures() const;
 
  private:
   void count(std::string_view line);
+  void read_line_of_report(bool ends_report);
 
   std::set<std::string> failures_;
-  std::optional<std::size_t> framework_;  // This one has named the last failed test.
-  bool follows_failure_ = false;          // The details of a failure are indented.
-  std::string death_;                     // This line tells that a signal has killed a child.
-  std::string rest_;                      // The end of the text after the report.
+  std::optional<std::size_t> framework_;  // This one has printed the latest report.
+  bool is_in_report_ = false;
+  bool follows_failure_ = false;   // The details of a failure are indented.
+  std::string death_;              // This line tells that a signal has killed a child.
+  std::vector<LastWords> errors_;  // These stand before a report.
+  std::string rest_;               // The end of the text after the last line of a report.
   std::size_t named_failures_ = 0, counted_failures_ = 0;
   std::size_t tap_tests_ = 0, planned_tap_tests_ = 0;
 };
