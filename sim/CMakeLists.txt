@@ -2,6 +2,7 @@
 file(GLOB_RECURSE embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
   cli/shells/* cli/starters/* extensions/programs/starters/* extensions/programs/host/*.py
   extensions/histories/*.css extensions/histories/*.js
+  curve/page/*.css curve/page/*.js
   nemesis/profiles/*.json
   output/page/*.css output/page/*.html output/page/*.js
   replay/commands/*.py

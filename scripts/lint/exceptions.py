@@ -21,7 +21,7 @@ ALLOWED = {
     ("thread", "sim/trials/worker_pool.cc"): "runs independent trials, as above",
     ("closure", "sim/trials/worker_pool.h"): "the trials, which no world holds",
     ("closure", "sim/trials/worker_pool.cc"): "the trials, as above",
-    ("global", "sim/output/files/invocation.cc"): "the name of the program, which no run reads",
+    ("global", "sim/base/invocation.cc"): "the name of the program, which no run reads",
     ("closure", "sim/sweep/shrink/search.h"): "generates candidates, as above",
     ("clock", "sim/trials/wall_clock.cc"): "progress, and the user's time limits; no run reads it",
     ("dependencies", "sim/cli/command_line.cc"): "<malloc.h>, only where glibc has it",

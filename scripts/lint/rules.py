@@ -34,9 +34,9 @@ BELOW = {
 }
 BELOW["sim/scenario"] = [each for each in BELOW if each != "algorithms"]
 BELOW["sim/run"] = BELOW["sim/stored"] = [*BELOW["sim/scenario"], "sim/scenario"]
-BELOW["sim/nemesis"] = BELOW["sim/trials"] = BELOW["sim/explain"] = [*BELOW["sim/run"], "sim/run"]
-BELOW["sim/output"] = [*BELOW["sim/trials"], "sim/explain", "sim/nemesis", "sim/stored",
-                       "sim/trials"]
+BELOW["sim/nemesis"] = BELOW["sim/explain"] = [*BELOW["sim/run"], "sim/run"]
+BELOW["sim/trials"] = [*BELOW["sim/nemesis"], "sim/nemesis"]
+BELOW["sim/output"] = [*BELOW["sim/trials"], "sim/explain", "sim/stored", "sim/trials"]
 BELOW["sim/command"] = [*BELOW["sim/output"], "sim/output"]
 BELOW["sim/replay"] = BELOW["sim/curve"] = [*BELOW["sim/command"], "sim/command"]
 BELOW["sim/sweep"] = [*BELOW["sim/replay"], "sim/replay"]  # a sweep first replays its corpus

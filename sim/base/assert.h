@@ -36,6 +36,14 @@ std::string exception_text();
 // keeps the text alive until the next call on the same thread.
 void set_replay_command(const char* command);
 
+// Sets that command while it lives.
+class ReplayCommandScope {
+ public:
+  explicit ReplayCommandScope(const std::string& command) { set_replay_command(command.c_str()); }
+  ReplayCommandScope(const ReplayCommandScope&) = delete;
+  ~ReplayCommandScope() { set_replay_command(nullptr); }
+};
+
 [[noreturn]] void assertion_failed(const char* file, int line, const char* condition,
                                    const char* sentence);
 

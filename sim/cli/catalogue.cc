@@ -2,13 +2,13 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "sim/base/invocation.h"
 #include "sim/base/json_writer.h"
 #include "sim/base/problems.h"
 #include "sim/base/similar_names.h"
 #include "sim/cli/catalogue_entries.h"
 #include "sim/cli/commands.h"
 #include "sim/command/options.h"
-#include "sim/output/files/invocation.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/read_file.h"
 

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "sim/base/cancellation.h"
+#include "sim/base/invocation.h"
 #include "sim/base/json_writer.h"
 #include "sim/base/parts.h"
 #include "sim/base/problems.h"
@@ -22,7 +23,6 @@
 #include "sim/command/options.h"
 #include "sim/command/shipped.h"
 #include "sim/command/watchdog.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/files/output.h"
 #include "sim/output/files/version.h"
 

@@ -7,9 +7,9 @@
 //
 // An entry is "WORD", "WORD:DESCRIPTION", "<file>" or "<dir>".
 #include "sim/base/embedded.h"
+#include "sim/base/invocation.h"
 #include "sim/cli/commands.h"
 #include "sim/command/options.h"
-#include "sim/output/files/invocation.h"
 
 namespace ballast {
 namespace {

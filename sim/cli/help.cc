@@ -1,11 +1,11 @@
 #include "sim/cli/help.h"
 
 #include "sim/base/escape.h"
+#include "sim/base/invocation.h"
 #include "sim/base/json_writer.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/markdown.h"
 #include "sim/command/shipped.h"
-#include "sim/output/files/invocation.h"
 
 namespace ballast {
 namespace {

@@ -4,12 +4,12 @@
 #include <filesystem>
 
 #include "sim/base/embedded.h"
+#include "sim/base/invocation.h"
 #include "sim/base/parts.h"
 #include "sim/cli/catalogue_entries.h"
 #include "sim/cli/commands.h"
 #include "sim/command/shipped.h"
 #include "sim/command/show_result.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/files/output.h"
 #include "sim/protocol/host/registry.h"
 

@@ -3,13 +3,13 @@
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/base/invocation.h"
 #include "sim/base/parts.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/cli/commands.h"
 #include "sim/command/load.h"
 #include "sim/command/show_result.h"
-#include "sim/output/files/invocation.h"
 #include "sim/run/no_leader.h"
 #include "sim/run/run.h"
 #include "sim/scenario/notes.h"

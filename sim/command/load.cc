@@ -131,6 +131,7 @@ std::vector<std::string> scenario_words(const ScenarioOptions& options) {
   for (const std::string& assignment : options.varied) add("--set", assignment);
   if (options.until) add("--until", to_text(*options.until));
   add("--profile", options.profile);
+  for (const std::string& bound : options.require) add("--require", bound);
   add("--recordings", options.recordings);
   add("--program", options.program);
   return words;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/parse.h"
 #include "sim/base/problems.h"
 #include "sim/base/similar_names.h"
 #include "sim/base/text.h"
@@ -122,6 +123,33 @@ std::vector<Requirement> parse_requirements(std::string_view option,
   }
   reject_metrics(option, mistakes, scenarios);
   return required;
+}
+
+void require_bounds(Scenario& scenario, std::span<const Requirement> bounds) {
+  for (const Requirement& bound : bounds) {
+    if (!scenario.expect) scenario.expect = ExpectSpec{};
+    ask_for_metrics(scenario, {&bound.metric, 1});
+    std::vector<Requirement>& all = scenario.expect->bounds;
+    const auto known = std::ranges::find(all, bound.metric.name,
+                                         [](const Requirement& each) { return each.metric.name; });
+    if (known == all.end()) {
+      all.push_back(bound);
+    } else if (bound.implies(*known)) {
+      *known = bound;
+    } else if (!known->implies(bound)) {
+      throw UsageError{ErrorCode::conflict,
+                       formatted("--require: {} has the bounds {} and {}, but takes only one",
+                                 bound.metric.name, bound_text(*known), bound_text(bound))};
+    }
+  }
+}
+
+Ratio may_miss_of(const Arguments& arguments) {
+  if (!arguments.has("--may-miss")) return {0, 1};
+  const std::optional<Ratio> share = parse_ratio(arguments.text("--may-miss")).value;
+  if (!share || share->numerator >= share->denominator)
+    reject_value("--may-miss", arguments.text("--may-miss"), "a share below 100%, such as 5%");
+  return *share;
 }
 
 std::vector<Metric> metrics_for_all(std::span<const Scenario> scenarios) {

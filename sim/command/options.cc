@@ -22,6 +22,8 @@ ScenarioOptions scenario_options(const Arguments& arguments, std::string file) {
   options.recordings = arguments.text("--recordings");
   options.program = arguments.text("--program");
   options.allow_programs = arguments.has("--allow-programs");
+  if (arguments.declares("--profile")) options.profile = arguments.text("--profile");
+  if (arguments.declares("--require")) options.require = arguments.all("--require");
   return options;
 }
 

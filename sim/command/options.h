@@ -29,6 +29,8 @@ struct ScenarioOptions {
   std::string recordings = {};  // an additional folder from which recordings may be read
   std::string program = {};     // the value of --program
   bool allow_programs = false;  // --allow-programs
+  // Only the command applies these bounds of --require, because one of its cells may lack a metric.
+  std::vector<std::string> require = {};
 };
 
 std::vector<std::string> profile_names(std::string_view);
@@ -69,13 +71,18 @@ inline constexpr OptionSpec expect_option{"--expect", "violation",
 inline constexpr OptionSpec quiet_option{"-q,--quiet", "", "Show only the verdict"};
 inline constexpr OptionSpec jobs_option{
     "-j,--jobs", "N", "Number of parallel runs; default one per CPU, if memory allows"};
+inline constexpr OptionSpec for_option{"--for", "TIME",
+                                       "Stop after this much wall-clock time, as in 10m"};
+inline constexpr OptionSpec resume_option{"--resume", "",
+                                          "Continue where the same command has stopped"};
 inline constexpr OptionSpec json_option{"--json", "", "Print the result as JSON"};
 inline constexpr OptionSpec markdown_option{"--markdown", "",
                                             "Print a page of the guide's reference"};
 inline constexpr OptionSpec color_option =
     choice_option<ColorChoice>("--color", "When to use colour; default auto");
 
-// Reads --set, --until, --recordings, --program and --allow-programs.
+// Reads --set, --until, --recordings, --program and --allow-programs, and also --profile and
+// --require if the command has them.
 ScenarioOptions scenario_options(const Arguments& arguments, std::string file);
 // Returns the options by which the user has allowed programs, each with a leading space, for a
 // printed command that runs the same programs. Such a command never goes into a file.

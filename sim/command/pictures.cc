@@ -16,9 +16,9 @@
 
 #include "sim/base/embedded.h"
 #include "sim/base/escape.h"
+#include "sim/base/invocation.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/terminal.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/files/output.h"
 #include "sim/stored/upgrade.h"
 

@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "sim/output/files/invocation.h"
+#include "sim/base/invocation.h"
 
 namespace ballast {
 

@@ -2,13 +2,10 @@
 
 #include <algorithm>
 
+#include "sim/base/cancellation.h"
+
 namespace ballast {
 namespace {
-
-bool is_acceptable(const VariantTotals& runs, Ratio may_miss) {
-  return !runs.is_violated() && Wide{runs.misses()} * may_miss.denominator <=
-                                    Wide{runs.verdicts.size()} * may_miss.numerator;
-}
 
 // A lower key is better. A metric without a value ranks last, and before it comes one whose lower
 // limit leaves open how bad it is.
@@ -16,7 +13,8 @@ std::vector<std::pair<int, WideSigned>> ranking_key(const PairedComparison& sett
   std::vector<std::pair<int, WideSigned>> key;
   for (const MetricComparison& each : setting.metrics) {
     const MetricEstimate& estimate = each.values[0];
-    const bool may_be_worse = estimate.limited_runs > 0 && !each.metric.higher_is_better;
+    const bool may_be_worse =
+        !estimate.is_settled || (estimate.limited_runs > 0 && !each.metric.higher_is_better);
     key.emplace_back(estimate.runs == 0 ? 2
                      : may_be_worse     ? 1
                                         : 0,
@@ -56,11 +54,11 @@ WideSigned distance_from_bounds(const Scenario& scenario, const PairedComparison
   return distance;
 }
 
-std::optional<std::size_t> closest_setting(const std::vector<Scenario>& scenarios,
+std::optional<std::size_t> closest_setting(std::span<const CellPlan> plans,
                                            const std::vector<Choice::Setting>& settings) {
   std::vector<std::size_t> safe;
   for (std::size_t i = 0; i < settings.size(); ++i) {
-    if (!settings[i].latest().variants[0].is_violated()) safe.push_back(i);
+    if (settings[i].latest().variants[0].violated == 0) safe.push_back(i);
   }
   if (safe.empty()) return std::nullopt;
   return std::ranges::min(safe, {}, [&](std::size_t i) {
@@ -68,19 +66,20 @@ std::optional<std::size_t> closest_setting(const std::vector<Scenario>& scenario
     // Only settings that have passed the first seeds have fresh runs, so those rank first.
     const PairedComparison& latest = each.latest();
     return std::tuple(!each.fresh, latest.variants[0].misses(),
-                      distance_from_bounds(scenarios[i], latest));
+                      distance_from_bounds(plans[i].scenario, latest));
   });
 }
 
 // Tests the choice against each other candidate. The confidence holds for all of them together.
-void find_ties_and_trade_offs(const VariantRuns& runs, const ChoiceQuestion& question,
+void find_ties_and_trade_offs(const std::vector<MeasuredCell>& cells,
+                              const ChoiceQuestion& question,
                               const std::vector<std::size_t>& rivals, Choice& choice) {
   if (rivals.empty()) return;
   const Ratio confidence = for_all(question.confidence, rivals.size());
   std::vector<TradeOff> largest(question.metrics.size());
   for (const std::size_t rival : rivals) {
     const PairedComparison pair =
-        runs.compare({*choice.chosen, rival}, question.metrics, confidence);
+        compare_cells({&cells[*choice.chosen], &cells[rival]}, question.metrics, confidence);
     choice.settings[rival].is_tied = !pair.metrics[0].is_better(0, 1);
     for (std::size_t m = 1; m < pair.metrics.size(); ++m) {
       const MetricComparison& each = pair.metrics[m];
@@ -97,31 +96,35 @@ void find_ties_and_trade_offs(const VariantRuns& runs, const ChoiceQuestion& que
 
 }  // namespace
 
-Choice choose(const std::vector<Scenario>& scenarios, const ChoiceQuestion& question,
-              const SeedList& seeds, WorkerPool& pool) {
+Choice choose(std::span<const CellPlan> plans, const ChoiceQuestion& question,
+              const SeedList& seeds, Trials& trials) {
   Choice choice;
-  choice.fresh_seeds = seeds.fresh_for_bounds();
-  const VariantRuns runs(scenarios, seeds, pool);
-  for (std::size_t i = 0; i < scenarios.size(); ++i) {
-    Choice::Setting& setting = choice.settings.emplace_back();
-    setting.first = runs.compare({i}, question.metrics, question.confidence);
-    setting.is_acceptable = is_acceptable(setting.first.variants[0], question.may_miss);
-  }
+  choice.fresh_seeds = Trials::fresh_seeds_for(seeds);
+  const std::vector<MeasuredCell> cells = trials.measure(orders_of(plans, question.metrics, seeds));
+  const auto judge = [&](std::size_t i, const MeasuredCell& cell) {
+    choice.settings[i].is_acceptable =
+        standing_of(plans[i].spec, cell.totals, question.may_miss) == CellStanding::holds;
+    return compare_cells({&cell}, question.metrics, question.confidence);
+  };
+  choice.settings.resize(cells.size());
+  for (std::size_t i = 0; i < cells.size(); ++i) choice.settings[i].first = judge(i, cells[i]);
   std::vector<std::size_t> rivals;
-  for (const std::size_t i : ranked_candidates(choice.settings)) {
-    if (choice.chosen) {
-      rivals.push_back(i);
-      continue;
+  try {
+    throw_if_cancelled();
+    for (const std::size_t i : ranked_candidates(choice.settings)) {
+      if (choice.chosen) {
+        rivals.push_back(i);
+        continue;
+      }
+      choice.settings[i].fresh = judge(i, trials.confirm(cells[i]));
+      if (choice.settings[i].is_acceptable) choice.chosen = i;
     }
-    Choice::Setting& setting = choice.settings[i];
-    setting.fresh = compare_variants({scenarios[i]}, question.metrics, choice.fresh_seeds,
-                                     question.confidence, pool);
-    setting.is_acceptable = is_acceptable(setting.fresh->variants[0], question.may_miss);
-    if (setting.is_acceptable) choice.chosen = i;
+  } catch (const Cancelled&) {
+    return choice;
   }
-  find_ties_and_trade_offs(runs, question, rivals, choice);
+  find_ties_and_trade_offs(cells, question, rivals, choice);
   if (std::ranges::none_of(choice.settings, &Choice::Setting::is_acceptable))
-    choice.closest = closest_setting(scenarios, choice.settings);
+    choice.closest = closest_setting(plans, choice.settings);
   return choice;
 }
 

@@ -1,14 +1,12 @@
-// Chooses among settings: of those that meet some bounds, the best by one metric.
-//
-// The best of many noisy settings has usually been lucky, so its figures are too good (the winner's
-// curse). The choice therefore runs again with fresh seeds. Those runs must meet the bounds too,
-// and they give the figures that are reported.
+// Chooses among settings: of those that meet some bounds, the best by one metric. Fresh seeds must
+// confirm the choice, and give the figures that are reported.
 #pragma once
 
 #include <optional>
 #include <vector>
 
 #include "sim/curve/compare.h"
+#include "sim/trials/cell_claims.h"
 
 namespace ballast {
 
@@ -34,8 +32,7 @@ struct Choice {
   struct Setting {
     PairedComparison first;                 // It holds this setting alone, with the first seeds.
     std::optional<PairedComparison> fresh;  // Only candidates for the choice have these runs.
-    // No run has violated a property, and few enough have missed a bound.
-    bool is_acceptable = false;
+    bool is_acceptable = false;             // See CellStanding::holds.
     // It is acceptable, and not significantly worse than the choice by the first metric.
     bool is_tied = false;
 
@@ -54,8 +51,8 @@ struct Choice {
 };
 
 // Runs every scenario with every seed, and then the candidates with fresh seeds, the best first,
-// until one is confirmed.
-Choice choose(const std::vector<Scenario>& scenarios, const ChoiceQuestion& question,
-              const SeedList& seeds, WorkerPool& pool);
+// until one is confirmed. If the work is cancelled, there is no choice.
+Choice choose(std::span<const CellPlan> plans, const ChoiceQuestion& question,
+              const SeedList& seeds, Trials& trials);
 
 }  // namespace ballast

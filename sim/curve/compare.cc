@@ -1,88 +1,19 @@
 #include "sim/curve/compare.h"
 
 #include <algorithm>
-#include <numeric>
 
-#include "sim/base/fingerprint.h"
 #include "sim/measure/latency.h"
-#include "sim/run/readiness.h"
-#include "sim/run/run.h"
 #include "sim/trials/interval.h"
 
 namespace ballast {
-
-struct ComparedRun {
-  RunVerdict end;
-  RunMetrics metrics;
-  std::optional<StatisticsReport> statistics;
-  std::uint64_t invoked = 0;
-  std::uint64_t open = 0;
-  std::uint64_t abandoned = 0;
-  bool has_failover = false;
-  bool has_idle_faults = false;
-  std::vector<std::uint64_t> jobs;
-  bool is_closed_loop = false;
-  std::vector<FailureRow> failures;
-};
-
 namespace {
 
-// Fingerprints the clients' requests and their times. Runs may differ in length, so a fingerprint
-// is kept at every power of two. It leaves out the client, whose id depends on the number of nodes.
-class JobDigests final : public Recorder {
- public:
-  bool wants_findings() const override { return false; }
-  void line(const HistoryLine& line) override {
-    if (!line.invocation) return;
-    const ClientOperation& op = *line.operation;
-    fold(jobs_, op.invoked);
-    fold(jobs_, op.operation);
-    fold(jobs_, op.key);
-    ++count_;
-    if ((count_ & (count_ - 1)) == 0) digests_.push_back(jobs_.value());
-  }
-  const std::vector<std::uint64_t>& digests() const { return digests_; }
+using Runs = std::vector<const RunRow*>;
 
- private:
-  Fingerprint jobs_;
-  std::uint64_t count_ = 0;
-  std::vector<std::uint64_t> digests_;
-};
-
+// Runs may differ in length, so this compares the longest beginning that both have.
 bool same_jobs(const std::vector<std::uint64_t>& a, const std::vector<std::uint64_t>& b) {
   const std::size_t both = std::min(a.size(), b.size());
   return both == 0 || a[both - 1] == b[both - 1];
-}
-
-ComparedRun compared_run(const Scenario& scenario) {
-  JobDigests jobs;
-  const RunOutcome outcome = run(scenario, demands_of(scenario), {.recorder = &jobs});
-  std::vector<Claim> claims = outcome.claims;
-  std::erase_if(claims, [](const Claim& each) { return exit_code_of(each) == ExitCode::too_slow; });
-  RunVerdict end{outcome.verdict, exit_code_of_all(claims), ""};
-  if (!outcome.reasons.empty()) end.why = outcome.reasons.front().message;
-  if (outcome.verdict == Verdict::inconclusive) end.reason_code = outcome.reasons.front().code;
-  const std::optional<ExpectSpec>& expect = scenario.expect;
-  end.misses_bound = !outcome.expectation.missed.empty();
-  end.proves_nothing = outcome.verdict == Verdict::inconclusive &&
-                       !(expect && outcome.expectation.as_expected && expect->bounds.empty());
-  if (!outcome.violations.empty())
-    end.why = outcome.violations.front().sentence.brief(scenario.node_names());
-  return {end,
-          outcome.metrics,
-          outcome.statistics,
-          outcome.operations.invoked,
-          outcome.operations.open,
-          outcome.operations.abandoned,
-          outcome.service.failovers.count() > 0 || outcome.service.ends_in_failover,
-          outcome.idle_faults > 0,
-          jobs.digests(),
-          scenario.workload && scenario.workload->is_closed_loop(),
-          outcome.service.failures};
-}
-
-bool waits_for_service(const Scenario& scenario) {
-  return scenario.workload && !scenario.workload->start && !scenario.workload->script;
 }
 
 // Returns a percentile or the maximum in 1024ths. It interpolates, because a difference is often
@@ -92,33 +23,46 @@ WideSigned order_statistic(const Requests& requests, const Metric& metric) {
 }
 
 // The latency without the warm-up, if the run has measured that.
-std::optional<std::int64_t> steady_value(const ComparedRun& run, const Metric& metric) {
+std::optional<std::int64_t> steady_value(const RunRow& run, const Metric& metric) {
   constexpr auto names = enumerators(LatencyStatistic{});
-  const auto name = std::ranges::find(names, metric.name);
-  if (name == names.end() || !run.statistics) return std::nullopt;
-  const auto& steady = run.statistics->of(static_cast<LatencyStatistic>(name - names.begin()));
-  return steady ? std::optional(steady->mean) : std::nullopt;
+  const auto index =
+      static_cast<std::size_t>(std::ranges::find(names, metric.name) - names.begin());
+  return index < run.steady_latencies.size() ? run.steady_latencies[index] : std::nullopt;
 }
 
 // Returns a value for each of a variant's runs. Unless the metric is an order statistic, their mean
 // is the variant's value.
-std::vector<WideSigned> values_by_seed(const std::vector<const ComparedRun*>& runs,
-                                       const Metric& metric, bool is_steady) {
+std::vector<WideSigned> values_by_seed(const Runs& runs, const Metric& metric, std::size_t index,
+                                       bool is_steady) {
   std::vector<WideSigned> values;
   std::vector<Quotient> parts;
-  for (const ComparedRun* run : runs) {
+  for (const RunRow* run : runs) {
+    const MetricTotals& own = run->totals.metrics;
     if (is_steady) {
       values.push_back(*steady_value(*run, metric));
     } else if (metric.is_order_statistic()) {
-      values.push_back(order_statistic(run->metrics.requests_of(metric), metric));
+      values.push_back(order_statistic(own.requests_of(metric), metric));
     } else {
-      parts.push_back(*run->metrics.part(metric));
+      const std::vector<Quotient> weighty = own.runs.parts(index);
+      parts.push_back(weighty.empty() ? Quotient{} : weighty.front());
     }
   }
   if (std::ranges::any_of(parts, &Quotient::weight)) return linearised(parts);
   // The mean of no success ranks last, as Histogram::interpolated() ranks a failure.
   values.resize(runs.size(), metric.is_latency() ? Duration::max().ns : 0);
   return values;
+}
+
+// A lower limit cannot show that its variant has the lower value, nor a figure that has not settled
+// that its variant is the better one. Neither bounds the difference.
+void doubt_limits(const MetricComparison& compared, Difference& pair) {
+  const auto [lower, higher] =
+      pair.estimate.value < 0 ? std::pair(pair.a, pair.b) : std::pair(pair.b, pair.a);
+  const std::vector<MetricEstimate>& values = compared.values;
+  pair.is_significant &= values[lower].limited_runs == 0 &&
+                         values[compared.metric.higher_is_better ? higher : lower].is_settled;
+  if (values[lower].is_one_sided() || values[higher].is_one_sided())
+    pair.estimate = {pair.estimate.runs, pair.estimate.value};
 }
 
 // The test has compared the percentiles of single runs, but the values are those of all runs
@@ -129,42 +73,41 @@ void use_pooled_difference(WideSigned pooled, Difference& pair) {
   pair.estimate = {pair.estimate.runs, pooled};
 }
 
-// `runs` holds all variants for the first seed, then all for the second, and so on.
 MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t index,
-                                const std::vector<const ComparedRun*>& runs,
+                                const std::vector<const MeasuredCell*>& cells,
                                 const PairedComparison& all) {
   const Metric& metric = metrics[index];
   MetricComparison result{metric, {}, 0, {}};
   std::vector<std::size_t> valued;  // the variants that have a value
-  for (const VariantTotals& variant : all.variants) {
-    result.values.push_back(variant.estimate(metrics, index, all.confidence));
+  for (const CellTotals& variant : all.variants) {
+    result.values.push_back(variant.metrics.estimate(metrics, index, all.confidence));
     if (result.values.back().runs > 0) valued.push_back(result.values.size() - 1);
   }
   if (valued.empty()) return result;
-  const bool is_steady =
-      all.without_warmup && std::ranges::all_of(runs, [&](const ComparedRun* run) {
-        return steady_value(*run, metric).has_value();
-      });
-  std::vector<std::vector<const ComparedRun*>> common(valued.size());
-  for (std::size_t first = 0; first < runs.size(); first += all.variants.size()) {
+  bool is_steady = all.without_warmup;
+  std::vector<Runs> common(valued.size());
+  for (std::size_t seed = 0; seed < cells[0]->rows.size(); ++seed) {
     const auto has_value = [&](std::size_t v) {
-      return runs[first + v]->metrics.part(metric).has_value();
+      return cells[v]->rows[seed]->totals.metrics.runs.runs(index) > 0;
     };
+    for (const MeasuredCell* each : cells)
+      is_steady = is_steady && steady_value(*each->rows[seed], metric);
     if (!std::ranges::all_of(valued, has_value)) continue;
-    for (std::size_t i = 0; i < valued.size(); ++i) common[i].push_back(runs[first + valued[i]]);
+    for (std::size_t i = 0; i < valued.size(); ++i)
+      common[i].push_back(cells[valued[i]]->rows[seed]);
   }
   const bool is_pooled_order = metric.is_order_statistic() && !is_steady;
   std::vector<std::vector<WideSigned>> paired;
   std::vector<WideSigned> fine(all.variants.size());
   for (std::size_t i = 0; i < valued.size(); ++i) {
     const std::size_t v = valued[i];
-    paired.push_back(values_by_seed(common[i], metric, is_steady));
+    paired.push_back(values_by_seed(common[i], metric, index, is_steady));
     if (is_steady) result.values[v] = estimate_mean(paired[i], all.confidence);
-    fine[v] = is_pooled_order ? order_statistic(all.variants[v].requests_of(metric), metric)
+    fine[v] = is_pooled_order ? order_statistic(all.variants[v].metrics.requests_of(metric), metric)
                               : result.values[v].value;
   }
   const auto best = std::ranges::min_element(valued, {}, [&](std::size_t v) {
-    return std::pair(all.variants[v].is_violated(), metric.higher_is_better ? -fine[v] : fine[v]);
+    return std::pair(all.variants[v].violated > 0, metric.higher_is_better ? -fine[v] : fine[v]);
   });
   result.best = *best;
   if (paired.front().size() > 1)
@@ -183,27 +126,12 @@ MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t ind
     } else if (is_pooled_order) {
       use_pooled_difference(fine[pair.a] - fine[pair.b], pair);
     }
-    // A lower limit cannot show that its variant has the lower value.
-    const std::size_t lower = pair.estimate.value < 0 ? pair.a : pair.b;
-    pair.is_significant &= result.values[lower].limited_runs == 0;
+    doubt_limits(result, pair);
   }
   return result;
 }
 
 }  // namespace
-
-std::uint64_t VariantTotals::count(Verdict verdict) const {
-  return static_cast<std::uint64_t>(std::ranges::count(verdicts, verdict, &RunVerdict::verdict));
-}
-
-std::uint64_t VariantTotals::runs_missing_bound() const {
-  return static_cast<std::uint64_t>(std::ranges::count_if(verdicts, &RunVerdict::misses_bound));
-}
-
-std::uint64_t VariantTotals::misses() const {
-  return static_cast<std::uint64_t>(std::ranges::count_if(
-      verdicts, [](const RunVerdict& run) { return run.misses_bound || run.proves_nothing; }));
-}
 
 Difference MetricComparison::between(std::size_t a, std::size_t b) const {
   for (const Difference& pair : differences) {
@@ -235,8 +163,8 @@ const MetricComparison& PairedComparison::of(std::string_view metric) const {
 // Failures come in bursts, so only whole runs are independent. But a few seeds cannot show a
 // difference that varies much, so one of over 1 % of all requests counts too.
 bool PairedComparison::fails_more(std::size_t a, std::size_t b) const {
-  const Requests& of_a = variants[a].requests;
-  const Requests& of_b = variants[b].requests;
+  const Requests& of_a = variants[a].metrics.requests;
+  const Requests& of_b = variants[b].metrics.requests;
   const MetricComparison& failed = of(failed_metric.info.name);
   constexpr WideSigned one_percent = scale_of(MetricUnit::share) / 100 << fine_bits;
   return failed.is_better(b, a) ||
@@ -244,76 +172,39 @@ bool PairedComparison::fails_more(std::size_t a, std::size_t b) const {
           failure_rates_differ(of_a.failed, of_a.count(), of_b.failed, of_b.count()));
 }
 
-VariantRuns::VariantRuns(const std::vector<Scenario>& variants, const SeedList& seeds,
-                         WorkerPool& pool)
-    : variant_count_(variants.size()), runs_(seeds.size() * variants.size()) {
-  const auto scenario_of_run = [&](std::size_t i) {
-    Scenario scenario = variants[i % variant_count_];
-    scenario.seed = seeds[i / variant_count_];
-    return scenario;
-  };
-  // All variants get the same requests, so clients that wait for the service wait for the slowest.
-  std::vector<Duration> starts(runs_.size());
-  pool.run_all(runs_.size(), [&](std::size_t i) {
-    if (waits_for_service(variants[i % variant_count_]))
-      starts[i] = start_of_workload(scenario_of_run(i));
-  });
-  pool.run_all(runs_.size(), [&](std::size_t i) {
-    Scenario scenario = scenario_of_run(i);
-    if (waits_for_service(scenario))
-      scenario.workload->start =
-          std::ranges::max(std::span(starts).subspan(i - i % variant_count_, variant_count_));
-    runs_[i] = compared_run(scenario);
-  });
-  // The steady state is detected from answered requests only.
-  without_warmup_ = std::ranges::all_of(runs_, [](const ComparedRun& run) {
-    return run.statistics && run.metrics.requests.failed == 0;
-  });
-}
-
-VariantRuns::~VariantRuns() = default;
-
-PairedComparison VariantRuns::compare(const std::vector<std::size_t>& variants,
-                                      std::span<const Metric> metrics, Ratio confidence) const {
-  const std::size_t count = variants.size();
-  std::vector<const ComparedRun*> runs;
-  for (std::size_t first = 0; first < runs_.size(); first += variant_count_) {
-    for (const std::size_t variant : variants) runs.push_back(&runs_[first + variant]);
-  }
+PairedComparison compare_cells(const std::vector<const MeasuredCell*>& cells,
+                               std::span<const Metric> metrics, Ratio confidence) {
   PairedComparison result;
   result.confidence = result.test_confidence = confidence;
-  result.without_warmup = without_warmup_;
-  result.variants.resize(count);
-  for (std::size_t i = 0; i < runs.size(); ++i) {
-    const ComparedRun& each = *runs[i];
-    VariantTotals& totals = result.variants[i % count];
-    totals.add(metrics, each.metrics, i / count);
-    totals.invoked += each.invoked;
-    totals.open += each.open;
-    totals.abandoned += each.abandoned;
-    totals.with_failover += each.has_failover;
-    totals.with_idle_faults += each.has_idle_faults;
-    for (const auto& [name, value] : each.metrics.others.all()) {
-      if (!value.is_exact() && !value.why.empty()) totals.inexact.try_emplace(name, value);
+  result.without_warmup = !cells[0]->rows.empty();
+  for (const MeasuredCell* cell : cells) {
+    result.variants.push_back(cell->totals);
+    const bool has_failures = cell->totals.metrics.requests.failed > 0;
+    if (has_failures) result.test_confidence = for_all(confidence, 2);
+    for (std::size_t seed = 0; seed < cell->rows.size(); ++seed) {
+      const RunRow& run = *cell->rows[seed];
+      // `statistics` detects its warm-up from answered requests only.
+      result.without_warmup &= !run.steady_latencies.empty() && !has_failures;
+      result.same_jobs &= same_jobs(run.jobs, cells[0]->rows[seed]->jobs);
     }
-    for (const FailureRow& row : each.failures) totals.failures[row.label] += row.count;
-    totals.verdicts.push_back(each.end);
-    if (each.metrics.requests.failed > 0) result.test_confidence = for_all(confidence, 2);
-    // The clients of a closed loop react to answers, even if the digests end before they do.
-    if (each.is_closed_loop || !same_jobs(each.jobs, runs[i - i % count]->jobs))
-      result.same_jobs = false;
   }
   for (std::size_t k = 0; k < metrics.size(); ++k)
-    result.metrics.push_back(compare_metric(metrics, k, runs, result));
+    result.metrics.push_back(compare_metric(metrics, k, cells, result));
   return result;
 }
 
-PairedComparison compare_variants(const std::vector<Scenario>& variants,
+PairedComparison compare_variants(std::span<const CellPlan> variants,
                                   std::span<const Metric> metrics, const SeedList& seeds,
-                                  Ratio confidence, WorkerPool& pool) {
-  std::vector<std::size_t> all(variants.size());
-  std::iota(all.begin(), all.end(), std::size_t{0});
-  return VariantRuns(variants, seeds, pool).compare(all, metrics, confidence);
+                                  Ratio confidence, Trials& trials) {
+  const std::vector<MeasuredCell> cells = trials.measure(orders_of(variants, metrics, seeds));
+  std::vector<const MeasuredCell*> all;
+  for (const MeasuredCell& each : cells) all.push_back(&each);
+  PairedComparison result = compare_cells(all, metrics, confidence);
+  // The clients of a closed loop react to answers, even if the digests end before they do.
+  result.same_jobs &= std::ranges::none_of(variants, [](const CellPlan& each) {
+    return each.scenario.workload && each.scenario.workload->is_closed_loop();
+  });
+  return result;
 }
 
 }  // namespace ballast

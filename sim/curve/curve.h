@@ -11,18 +11,13 @@
 
 #include "sim/base/ratio.h"
 #include "sim/curve/point.h"
-#include "sim/trials/seeds.h"
-#include "sim/trials/worker_pool.h"
 
 namespace ballast {
 
 // A run that broke a property, or that ended before its window did.
 struct CurveTrouble {
   OfferedLoad load;
-  std::uint64_t seed = 0;
-  std::string sentence;
-  bool violated = false;
-  Time ended = {};  // if it is violated
+  const RunRow* row = nullptr;
 };
 
 // A 95 % interval of a load, in thousandths per second.
@@ -47,12 +42,6 @@ struct CapacityGain {
   bool is_bottleneck = false;
 };
 
-// The highest load that clearly meets the objective, also after fresh seeds have joined its point.
-struct ConfirmedLoad {
-  CurvePoint point;
-  std::string fresh_seeds;
-};
-
 // Says where the longest runs have not been enough for CurveOptions::precision.
 struct Imprecision {
   bool of_capacity = false;
@@ -60,19 +49,23 @@ struct Imprecision {
   std::vector<OfferedLoad> latencies;
 };
 
+// A line has one unit of load: the requests that succeed, in thousandths per second.
 struct CurveLine {
   std::vector<CurvePoint> points;  // by ascending load
-  // The highest throughput at which the variant keeps up, in thousandths per second; 0 if it keeps
-  // up with no load. It is a lower bound unless `is_saturated`.
+  // The highest throughput at which the variant keeps up; 0 if it keeps up with no load. It is a
+  // lower limit unless `is_saturated`.
   std::uint64_t capacity = 0;
   bool is_saturated = false;
   std::optional<LoadInterval> capacity_interval;  // Only a saturated line has one.
-  std::optional<ConfirmedLoad> confirmed;
+  std::uint64_t requests_at_capacity = 0;         // Each window there has had so many.
+  bool has_sharp_capacity = false;                // Few runs were enough to find it.
+  // This is the highest load that clearly meets the objectives, and then with fresh seeds too.
+  std::optional<CurvePoint> confirmed;
   // The lightest load that clearly misses the objective, above all that seem to meet it.
   std::optional<CurvePoint> clear_miss;
   Imprecision imprecision;
-  // This is not 0 if retries make the system collapse by chance. The capacity then holds only for
-  // about this many requests, and the confirmed load stays at least the headroom below it.
+  // This is not 0 if retries make the system collapse by chance. The capacity has then held for
+  // this many requests, and is an upper limit. The confirmed load stays the headroom below it.
   std::uint64_t requests_without_collapse = 0;
   static constexpr std::uint64_t collapse_headroom_percent = 10;
   // The share of the requests that the faults cost at a light load, in millionths. These failures
@@ -84,6 +77,13 @@ struct CurveLine {
   std::optional<CurveTrouble> trouble;  // the first violation, or else the first of the others
   std::string own_violation;            // see violation_as_written()
 
+  // Returns the successes that an offered rate brings while the system keeps up.
+  std::uint64_t successes_at(OfferedLoad load) const {
+    return load.milli - load.milli * cost_of_faults / millionths;
+  }
+  bool is_violated() const {
+    return !own_violation.empty() || (trouble && trouble->row->verdict == Verdict::violated);
+  }
   // The lightest and the heaviest point that is not overloaded; null if there is none.
   const CurvePoint* lightest() const;
   const CurvePoint* heaviest() const;
@@ -99,8 +99,9 @@ struct CurveOptions {
 
   std::vector<OfferedLoad> loads;  // ascending; empty to place the points by the capacity
   std::vector<Metric> metrics;
-  std::vector<Metric> shown;             // These are in the table and the picture.
-  std::optional<Requirement> objective;  // on one of them
+  std::vector<Metric> shown;            // These are in the table and the picture.
+  std::vector<Requirement> objectives;  // Each bounds one of them.
+  SeedList seeds;                       // A load that needs more runs gets the seeds after these.
   bool finds_bottleneck = true;
   // The intervals of the capacity and of the load within the objective reach this far to each side.
   // That of a shown latency reaches latency_precision_factor times as far, unless the line is so
@@ -109,15 +110,18 @@ struct CurveOptions {
   Ratio precision = {5, 100};
   // If this is not 0, each window has this many requests, whatever precision that gives.
   std::uint64_t requests = 0;
-  // Hears of each finished run, on its thread.
-  std::function<void()> progress = [] {};
-  // Hears what is known of the lines after each round of runs.
-  std::function<void(const std::vector<CurveLine>&)> preview = [](const auto&) {};
+
+  // A maximum rises with the length of the runs, so longer ones would only push its boundary down.
+  bool bounds_maximum() const;
 };
 
-// Returns a line for each variant. A load that needs more runs than there are seeds gets the seeds
-// after them. REQUIRES that why_load_is_fixed() is empty for all.
-std::vector<CurveLine> measure_curves(const std::vector<Scenario>& variants, const SeedList& seeds,
-                                      const CurveOptions& options, WorkerPool& pool);
+// Hears what is known of a line, on the thread that measures it.
+using CurvePreview = std::function<void(std::size_t line, const CurveLine&)>;
+
+// Returns a line for each variant, as far as it is known if the work is cancelled. REQUIRES that
+// why_load_is_fixed() is empty for all.
+std::vector<CurveLine> measure_curves(const std::vector<Scenario>& variants,
+                                      const CurveOptions& options, Trials& trials,
+                                      const CurvePreview& preview);
 
 }  // namespace ballast

@@ -1,62 +1,52 @@
-// Bisects one value of a scenario to find where a property or a requirement begins to break.
+// Varies one value of a scenario to find where a property or a requirement begins to break.
 //
-// If runs break only now and then, bisection still ends at two neighbouring values, but chance has
-// picked them: the last value that held is the one whose seeds were lucky. So the value that holds
-// must also hold with fresh seeds. And both values are rounded to the distance over which the runs
-// can tell a difference, which is that to the nearest value that clearly breaks.
+// If runs break only now and then, the search still ends at two neighbouring values, but chance has
+// picked them. So fresh seeds must confirm the value that holds. And both values are rounded to the
+// distance over which the runs can tell a difference, which is that to the nearest clear break.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
-#include <string>
-#include <utility>
 #include <vector>
 
-#include "sim/measure/metric.h"
-#include "sim/scenario/scenario.h"
-#include "sim/trials/seeds.h"
-#include "sim/trials/worker_pool.h"
+#include "sim/trials/cell_claims.h"
+#include "sim/trials/measure.h"
 
 namespace ballast {
 
-// A family of scenarios that differ in one value.
-class FrontierAxis {
- public:
-  virtual ~FrontierAxis() = default;
-  virtual Scenario scenario_at(std::int64_t value) const = 0;
-};
-
-// The outcomes of all seeds at one value.
-struct FrontierProbe {
-  std::uint64_t runs = 0;  // held or violated
-  std::uint64_t inconclusive = 0;
-  std::optional<Note> why_inconclusive;  // This is the reason of the first such run.
-  std::uint64_t violated = 0;            // runs that broke a property or missed a requirement
-  std::map<std::string, std::uint64_t> properties;  // a requirement has the name of its metric
-  MetricTotals metrics;                             // those of the requirements
-  std::uint64_t invoked = 0;
-  std::uint64_t open = 0;        // at the end of the runs
-  std::uint64_t first_seed = 0;  // the first seed with a violation
-  bool has_fresh_seeds = false;  // The value held with the given seeds, and these are further ones.
+struct FrontierQuestion {
+  std::function<CellPlan(std::int64_t)> cell_at;
+  std::int64_t lowest = 0;  // REQUIRES lowest < highest.
+  std::int64_t highest = 0;
+  std::vector<Metric> metrics;
+  SeedList seeds;
+  Ratio may_miss;
 };
 
 struct Frontier {
-  std::map<std::int64_t, FrontierProbe> probes;  // by value
-  // The first value holds and the second breaks. Either may be the larger. Absent if both ends of
-  // the range hold, or both break.
-  std::optional<std::pair<std::int64_t, std::int64_t>> bracket;
+  struct Value : MeasuredCell {
+    CellSpec spec;
+    CellStanding standing = CellStanding::undecided;
+
+    std::uint64_t judged_runs() const { return totals.runs() - totals.undecided_runs; }
+    std::uint64_t broken_runs() const {
+      return std::min(totals.violated + totals.runs_missing_bound, judged_runs());
+    }
+  };
+
+  std::map<std::int64_t, Value> values;
+  // Either may be the larger. Both are absent unless exactly one end of the range breaks.
+  std::optional<std::int64_t> holds;
+  std::optional<std::int64_t> breaks;
+  // This value leaves the answer open: an end of the range, or one between the two above.
+  std::optional<std::int64_t> undecided;
   // These values hold although they lie beyond one that clearly breaks.
   std::vector<std::int64_t> holds_again;
-  SeedList fresh_seeds;
 };
 
-std::vector<Metric> required_metrics(const std::vector<Requirement>& required);
-
-// Runs all seeds at each probed value. An inconclusive run misses every requirement. REQUIRES
-// lowest < highest.
-Frontier find_frontier(const FrontierAxis& axis, std::int64_t lowest, std::int64_t highest,
-                       const std::vector<Requirement>& required, const SeedList& seeds,
-                       WorkerPool& pool);
+// If the work is cancelled, the result has only the values that were measured.
+Frontier find_frontier(const FrontierQuestion& question, Trials& trials);
 
 }  // namespace ballast

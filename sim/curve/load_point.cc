@@ -9,9 +9,10 @@
 #include "sim/base/text.h"
 #include "sim/measure/latency.h"
 #include "sim/measure/steady_state.h"
+#include "sim/run/metrics/request_window.h"
 #include "sim/run/readiness.h"
 #include "sim/run/run.h"
-#include "sim/scenario/selection.h"
+#include "sim/trials/settling.h"
 
 namespace ballast {
 namespace {
@@ -22,8 +23,7 @@ constexpr std::int64_t window_latencies = 15;
 constexpr std::uint64_t max_window_factor = 3;
 // A window has this many requests for each one that is open at its beginning.
 constexpr std::uint64_t requests_per_open_request = 10;
-// A run with faults has no limit on its requests. It gives up with this many open, whatever its
-// plan says, so that its memory is bounded.
+// Faults may leave a backlog at any load, so a run with faults gives up only with this many open.
 constexpr std::int64_t max_open_requests = 200'000;
 
 // Finds the window of a run, measures it, and then stops the run.
@@ -39,16 +39,17 @@ class LoadWindow final : public Recorder {
 
   void begin(const Scenario& scenario, const World& world) override {
     world_ = &world;
+    scenario_ = &scenario;
     const Workload& workload = *scenario.workload;
-    for (const Metric& each : scenario.asked_metrics) {
-      if (each.is_pooled() && !each.selection().empty())
-        selected.try_emplace(each.selection(), selection_of(each.selection(), scenario));
-    }
     start_ = Time{} + start_of_workload(scenario);
     usage = usage_before = std::vector<Usage>(scenario.server_count());
     if (workload.jobs) earliest_ = saturating_add(start_, workload.jobs->warmup_time());
-    if (scenario.faults.empty()) return;
-    latest_ = Time{} + std::min(scenario.length(), workload.stop.value_or(Duration::max()));
+    if (keeps_its_times(scenario)) {
+      latest_ = Time{} + std::min(scenario.length(), workload.stop.value_or(Duration::max()));
+    } else if (!scenario.faults.empty()) {
+      cycle_ = cycle_of_faults(scenario).value();
+      earliest_ = std::max(earliest_, start_ + cycle_);
+    }
   }
 
   void line(const HistoryLine& line) override {
@@ -60,16 +61,14 @@ class LoadWindow final : public Recorder {
     const Duration waited = op.returned - op.invoked;
     const bool is_ok = op.outcome == Completion::ok;
     if (!first_latency_) first_latency_ = is_ok ? waited : Duration{};
-    if (!from) return warmup_.ended(op.number, is_ok, waited);
+    if (!window) return warmup_.ended(op.number, is_ok, waited);
     // With faults, an earlier request may have waited for the first election.
-    if (latest_ && op.invoked < *from) return;
-    all.add(op, line.failure);
-    for (auto& [tags, some] : selected) some.add(op, line.failure);
+    if (!latest_ || op.invoked >= window->from()) window->add(line);
   }
 
   // With faults the window ends with the run, whose last sample comes just before.
   void sample(const Sample& sample) override {
-    if (latest_ && from && !stop && sample.to >= *latest_) close(sample.to);
+    if (latest_ && window && !stop && sample.to >= *latest_) close(sample.to);
   }
 
   std::int64_t backlog_growth() const { return growth_between(first_in_window_, begun()); }
@@ -82,11 +81,9 @@ class LoadWindow final : public Recorder {
   }
 
   bool stop = false;
-  std::optional<Time> from;
+  std::optional<RequestWindow> window;
   std::optional<Time> to;
   std::uint64_t invoked = 0;  // since the warm-up or the window began
-  SelectedRequests all;
-  std::map<std::string, SelectedRequests> selected;  // The key is a Metric::selection().
   bool has_given_up = false;
   // Each server has used this much within the window, and before it.
   std::vector<Usage> usage;
@@ -115,10 +112,12 @@ class LoadWindow final : public Recorder {
 
   // A quarter of the window is always measured, because a trend needs a sample.
   bool gives_up(Time now) const {
-    if (latest_) return open_ > max_open_requests;
-    if (in_overload_ != InOverload::gives_up || !is_over(*from, now, requests_ / 4)) return false;
-    const RequestCounts so_far{
-        .invoked = requests_, .failed = all.requests.failed, .backlog_growth = backlog_growth()};
+    if (!scenario_->faults.empty()) return open_ > max_open_requests;
+    if (in_overload_ != InOverload::gives_up || !is_over(window->from(), now, requests_ / 4))
+      return false;
+    const RequestCounts so_far{.invoked = requests_,
+                               .failed = window->requests().failed,
+                               .backlog_growth = backlog_growth()};
     return so_far.unserved() > requests_ / 10;
   }
 
@@ -148,20 +147,27 @@ class LoadWindow final : public Recorder {
     return warmup_.has_warmed_up() || is_over(start_, now, max_window_factor * requests_ / 2);
   }
 
+  // Both halves of a window have whole cycles of the faults, so that its trend is not theirs.
+  bool may_end_window(Time now) const {
+    const Time from = window->from();
+    return !latest_ && is_over(from, now, requests_) &&
+           (cycle_ == Duration{} || (now - from) / (2 * cycle_) > (last_ - from) / (2 * cycle_));
+  }
+
   void invoke(Time now) {
-    if (!from && may_begin_window(now)) {
-      from = now;
+    if (!window && may_begin_window(now)) {
+      window.emplace(*scenario_, now, begun(), open_);
       if (in_overload_ != InOverload::settles) requests_ = enough_requests();
       first_in_window_ = begun();
       invoked = 0;
       add_usage(usage, -1);
       add_usage(usage_before, 1);
-    } else if (!from) {
+    } else if (!window) {
       warmup_.began(now, static_cast<std::uint64_t>(open_));
-    } else if (has_given_up = gives_up(now);
-               has_given_up || (!latest_ && is_over(*from, now, requests_))) {
+    } else if (has_given_up = gives_up(now); has_given_up || may_end_window(now)) {
       return close(now);
     }
+    last_ = now;
     ++invoked;
     ++open_;
     open_sums_.push_back(open_sums_.back() + open_);
@@ -169,8 +175,6 @@ class LoadWindow final : public Recorder {
 
   void close(Time now) {
     to = now;
-    all.close({*from, now});
-    for (auto& [tags, some] : selected) some.close({*from, now});
     add_usage(usage, 1);
     stop = true;
   }
@@ -186,9 +190,12 @@ class LoadWindow final : public Recorder {
   SteadyState warmup_{StatisticsSpec{}};  // It hears the requests until the window begins.
   std::uint64_t next_warmup_test_;
   const World* world_ = nullptr;
+  const Scenario* scenario_ = nullptr;
   Time start_;
   Time earliest_;
   std::optional<Time> latest_;  // set if the scenario keeps its own times
+  Duration cycle_;              // See cycle_of_faults().
+  Time last_;                   // The latest request began then.
   std::optional<Duration> first_latency_;
   std::int64_t open_ = 0;
   std::vector<std::int64_t> open_sums_{0};  // of open_, up to each invocation of the run
@@ -197,18 +204,18 @@ class LoadWindow final : public Recorder {
 
 // In a short window, the busiest of a hundred equal servers has mostly been unlucky. So among
 // independent servers, the warm-up chooses the busiest and the window measures it.
-std::vector<BusyResources> busiest_by_group(const Scenario& s, const LoadWindow& window) {
-  const std::vector<BusyResources> measured =
-      busy_by_server(s, window.usage, *window.to - *window.from);
+auto busiest_by_group(const Scenario& s, const LoadWindow& window) {
+  const Time from = window.window->from();
+  const std::vector<BusyResources> measured = busy_by_server(s, window.usage, *window.to - from);
   const std::vector<BusyResources> before =
-      busy_by_server(s, window.usage_before, std::max(*window.from - Time{}, 1_ns));
-  std::vector<BusyResources> groups;
+      busy_by_server(s, window.usage_before, std::max(from - Time{}, 1_ns));
+  std::vector<std::vector<BusiestNode>> groups;
   std::size_t first = 0;
   for (const NodeGroup& group : s.groups) {
     const std::span choosing =
         std::span(group.traits().independent_nodes && s.faults.empty() ? before : measured)
             .subspan(first, group.count);
-    BusyResources& busiest = groups.emplace_back();
+    std::vector<BusiestNode>& busiest = groups.emplace_back(resource_count);
     for (std::size_t r = 0; r < resource_count && !choosing.empty(); ++r) {
       const auto most = std::ranges::max_element(
           choosing, {}, [&](const BusyResources& server) { return server[r].share; });
@@ -219,19 +226,14 @@ std::vector<BusyResources> busiest_by_group(const Scenario& s, const LoadWindow&
   return groups;
 }
 
-std::string violation_text(const Scenario& s, const RunOutcome& outcome) {
-  if (outcome.violations.empty()) return {};
-  const Violation& first = outcome.violations.front();
-  return first.property + " is violated: " + first.sentence.brief(s.node_names());
-}
-
 }  // namespace
 
 std::string violation_as_written(const Scenario& scenario) {
   Scenario s = scenario;
   s.budget.events = std::min<std::uint64_t>(s.budget.events, 5'000'000);
-  const std::string text = violation_text(s, run(s, demands_of(s)));
-  return text.empty() ? text : "under the scenario's own load, " + text;
+  const RunRow row = row_of(s, run(s, demands_of(s)), {}, {s.seed});
+  return row.verdict == Verdict::violated ? "under the scenario's own load, " + trouble_of(row)
+                                          : "";
 }
 
 std::string to_text(OfferedLoad load) {
@@ -266,7 +268,7 @@ std::string_view load_form(bool is_closed) {
 
 bool RequestCounts::keep_up(std::uint64_t excused) const {
   // The faults hit a varying number of requests, so three standard deviations more are excused.
-  const std::uint64_t usual = invoked * excused / 1'000'000;
+  const std::uint64_t usual = invoked * excused / millionths;
   const std::uint64_t most = usual + 3 * fixed::square_root(usual);
   return ok > 0 && failed <= most + invoked / 100 && unserved() <= most + invoked / 50;
 }
@@ -324,6 +326,12 @@ bool has_finite_resource(const Scenario& s) {
          std::any_of(s.faults.begin(), s.faults.end(), limits) || (s.workload && s.workload->jobs);
 }
 
+// Each load needs several cycles, so a long one would take too long.
+bool keeps_its_times(const Scenario& scenario) {
+  return !scenario.faults.empty() &&
+         cycle_of_faults(scenario).value_or(Duration::max()) > ScenarioFormat{}.duration;
+}
+
 Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed) {
   Scenario s = scenario;
   s.seed = seed;
@@ -348,7 +356,7 @@ Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t se
     const bool is_periodic = std::holds_alternative<Periodic>(workload.arrivals);
     workload.arrivals = is_periodic ? Arrivals(Periodic{rate}) : Arrivals(Poisson{rate});
   }
-  if (!s.faults.empty()) return s;
+  if (keeps_its_times(s)) return s;
   if (workload.final_reads) workload.final_reads->at.reset();
   workload.stop.reset();
   // The window ends the run long before these 52 days.
@@ -357,42 +365,49 @@ Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t se
   return s;
 }
 
-LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed,
-                     const LoadPlan& plan) {
-  const Scenario s = under_load(scenario, load, seed);
-  LoadWindow window(plan, load);
+RunRow measure_load(const Scenario& scenario, OfferedLoad load, const LoadPlan& plan,
+                    std::span<const Metric> metrics, RunPlace place) {
+  const Scenario s = under_load(scenario, load, place.seed);
+  LoadWindow recorder(plan, load);
   RunDemands demands = demands_of(s);
   demands.checks = plan.checks;
   demands.follows_open_requests = false;
-  RunOutcome outcome = run(s, demands, {.recorder = &window, .stop = &window.stop});
-  LoadRun measured;
-  measured.violated = !outcome.violations.empty();
-  if (measured.violated) {
-    measured.trouble = violation_text(s, outcome);
-    measured.ended = outcome.ended;
-  } else if (!window.to || *window.to == *window.from) {
-    measured.trouble = outcome.ended < Time{} + s.length() && !outcome.reasons.empty()
-                           ? outcome.reasons.front().message
-                           : "the run ended at " + to_text(outcome.ended) + ", before its window";
+  RunOutcome outcome = run(s, demands, {.recorder = &recorder, .stop = &recorder.stop});
+  outcome.claims.clear();
+  if (!outcome.violations.empty() || !recorder.to || *recorder.to == recorder.window->from()) {
+    outcome.metrics = {};
+    if (outcome.violations.empty()) outcome.verdict = Verdict::inconclusive;
+    if (outcome.ended >= Time{} + s.length() || outcome.reasons.empty()) {
+      outcome.reasons = {{"no_window", formatted("the run ended at {}, before its window",
+                                                 to_text(outcome.ended))}};
+    }
+    return row_of(s, outcome, metrics, place);
   }
-  if (!measured.trouble.empty()) return measured;
-  measured.invoked = window.invoked;
-  measured.backlog_growth = window.backlog_growth();
-  measured.ok = window.all.requests.answered.count();
-  measured.failed = window.all.requests.failed;
-  measured.earlier_growth = window.earlier_growth();
-  measured.mean_backlog = window.mean_backlog();
-  measured.events = outcome.counters.events;
-  measured.has_given_up = window.has_given_up;
-  for (const Usage& used : window.usage) {
-    measured.refused += used.refused;
-    measured.arrivals_at_servers += used.requests;
+  recorder.window->close(*recorder.to, s, outcome);
+  if (keeps_its_times(s)) outcome.metrics.steadiness = {};
+  outcome.verdict = Verdict::held;
+  RunRow row = row_of(s, outcome, metrics, place);
+  row.load = {.invoked = recorder.invoked,
+              .backlog_growth = recorder.backlog_growth(),
+              .earlier_growth = recorder.earlier_growth(),
+              .mean_backlog = recorder.mean_backlog(),
+              .has_given_up = recorder.has_given_up,
+              .busiest = busiest_by_group(s, recorder)};
+  for (const Usage& used : recorder.usage) {
+    row.load.refused += used.refused;
+    row.load.arrivals_at_servers += used.requests;
   }
-  measured.metrics.requests = window.all.requests;
-  for (const auto& [tags, some] : window.selected) measured.metrics.selected[tags] = some.requests;
-  measured.metrics.others = std::move(outcome.metrics.others);
-  measured.busiest_by_group = busiest_by_group(s, window);
-  return measured;
+  return row;
+}
+
+RequestCounts counts_of(const RunRow& run) {
+  const Requests& requests = run.totals.metrics.requests;
+  return {run.load.invoked, requests.answered.count(), requests.failed, run.load.refused,
+          run.load.backlog_growth};
+}
+
+std::string trouble_of(const RunRow& run) {
+  return run.property.empty() ? run.sentence : run.property + " is violated: " + run.sentence;
 }
 
 }  // namespace ballast

@@ -3,8 +3,8 @@
 // The clients start when the servers have had time to elect a leader. A warm-up follows, whose end
 // SteadyState detects, and then a window, which lasts for a number of requests.
 //
-// A scenario with faults has no steady state. It keeps its own start and duration, and its window
-// begins when the first request has ended, so that all loads meet the same faults.
+// A scenario with an incident has no steady state. It keeps its own start and duration, and its
+// window begins when the first request has ended, so that all loads meet the same faults.
 #pragma once
 
 #include <cstdint>
@@ -12,12 +12,11 @@
 #include <string>
 #include <vector>
 
-#include "sim/base/note.h"
-#include "sim/protocol/checking/meter.h"
-#include "sim/run/usage.h"
-#include "sim/scenario/scenario.h"
+#include "sim/trials/row.h"
 
 namespace ballast {
+
+inline constexpr std::uint64_t millionths = 1'000'000;  // Shares of a load have this scale.
 
 // Exactly one member is not 0.
 struct OfferedLoad {
@@ -39,10 +38,8 @@ struct RequestCounts {
   std::uint64_t invoked = 0;
   std::uint64_t ok = 0;
   std::uint64_t failed = 0;
-  std::uint64_t refused = 0;  // by admission control
-  // The trend of the open requests over the window; negative if they fell. Batches make their
-  // number swing, so its values at the two ends would mislead.
-  std::int64_t backlog_growth = 0;
+  std::uint64_t refused = 0;        // by admission control
+  std::int64_t backlog_growth = 0;  // See LoadFigures.
 
   void add(const RequestCounts& other);
   // The requests that failed or only added to the backlog; at most `invoked`.
@@ -52,21 +49,9 @@ struct RequestCounts {
   bool keep_up(std::uint64_t excused = 0) const;
 };
 
-// The window of one run.
-struct LoadRun : RequestCounts {
-  RunMetrics metrics;  // all but those of the requests cover the whole run
-  std::vector<BusyResources> busiest_by_group;
-  // The backlog would have grown by this much at the pace that it had in the first quarter of the
-  // run. With faults, this equals `backlog_growth`.
-  std::int64_t earlier_growth = 0;
-  std::uint64_t mean_backlog = 0;
-  std::uint64_t arrivals_at_servers = 0;  // Counts each attempt at each tier.
-  std::uint64_t events = 0;               // These cover the whole run.
-  bool has_given_up = false;              // See InOverload::gives_up.
-  std::string trouble;                    // why the window is incomplete: a violation, or a budget
-  bool violated = false;
-  Time ended;  // if it is violated
-};
+RequestCounts counts_of(const RunRow& run);
+// Says why a run of measure_load() is not held.
+std::string trouble_of(const RunRow& run);
 
 // Runs the scenario with its own load, seed and checks, for at most five million events. Returns
 // the violation; empty if there is none.
@@ -78,6 +63,9 @@ std::string why_load_is_fixed(const Scenario& scenario);
 std::optional<Note> lost_by_load(const Scenario& scenario);
 // Whether any resource, service time or fault limits the scenario's throughput.
 bool has_finite_resource(const Scenario& scenario);
+
+// Whether the runs keep the scenario's duration, because its faults are meant for that.
+bool keeps_its_times(const Scenario& scenario);
 
 // The scenario that measure_load() runs. It has no checks of progress, which an overload fails.
 Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed);
@@ -96,15 +84,17 @@ enum class InOverload : std::uint8_t {
 inline constexpr std::uint64_t max_settling_windows = 8;
 
 struct LoadPlan {
-  std::uint64_t requests = 0;  // The window has at least this many, unless the scenario has faults.
-  bool checks = false;         // Whether the safety checks judge the run.
+  std::uint64_t requests =
+      0;                // The window has at least this many, unless the scenario keeps its times.
+  bool checks = false;  // Whether the safety checks judge the run.
   InOverload in_overload = InOverload::completes;
   // A run that settles warms up as for a window of this many requests, if that is more.
   std::uint64_t warms_up_for = 0;
 };
 
-// REQUIRES that why_load_is_fixed() is empty.
-LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed,
-                     const LoadPlan& plan);
+// The run is held if it has completed its window. The metrics of the requests are those of that
+// window. REQUIRES that why_load_is_fixed() is empty.
+RunRow measure_load(const Scenario& scenario, OfferedLoad load, const LoadPlan& plan,
+                    std::span<const Metric> metrics, RunPlace place);
 
 }  // namespace ballast

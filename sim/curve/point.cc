@@ -1,7 +1,6 @@
 #include "sim/curve/point.h"
 
 #include <algorithm>
-#include <numeric>
 #include <utility>
 
 #include "sim/base/assert.h"
@@ -9,7 +8,7 @@
 namespace ballast {
 namespace {
 
-using CompleteRuns = std::vector<const LoadRun*>;
+using CompleteRuns = std::vector<const RunRow*>;
 
 // Returns the half width of Student's interval, without the side that skewness widens.
 WideSigned plain_margin(const Margins& margins) { return std::min(margins.below, margins.above); }
@@ -18,25 +17,25 @@ WideSigned plain_margin(const Margins& margins) { return std::min(margins.below,
 Margins margins_of_sum(const CompleteRuns& runs, const auto& count_of) {
   SIM_ASSERT(runs.size() > 1, "a single run has no interval");
   WideSigned sum = 0, invoked = 0;
-  for (const LoadRun* run : runs) {
+  for (const RunRow* run : runs) {
     sum += count_of(*run);
-    invoked += run->invoked;
+    invoked += run->load.invoked;
   }
   // Windows differ in length, so each run is compared with its share of the sum.
   std::vector<WideSigned> residuals;
-  for (const LoadRun* run : runs)
-    residuals.push_back((count_of(*run) - sum * run->invoked / invoked) * std::ssize(runs));
+  for (const RunRow* run : runs)
+    residuals.push_back((count_of(*run) - sum * run->load.invoked / invoked) * std::ssize(runs));
   const Margins margins = margins_of(residuals, {90, 100});
   if (runs.size() >= min_runs_for_interval) return margins;
   return {plain_margin(margins), plain_margin(margins)};  // Few values show no skewness.
 }
 
-std::int64_t growth_of(const LoadRun& run) { return run.backlog_growth; }
+std::int64_t growth_of(const RunRow& run) { return run.load.backlog_growth; }
 
 // Returns the sum of the runs' mean backlogs, and at least 1.
 std::uint64_t backlog_of(const CompleteRuns& runs) {
   std::uint64_t backlog = 1;
-  for (const LoadRun* run : runs) backlog += run->mean_backlog;
+  for (const RunRow* run : runs) backlog += run->load.mean_backlog;
   return backlog;
 }
 
@@ -47,9 +46,9 @@ std::uint64_t backlog_of(const CompleteRuns& runs) {
 // Then at most 4 of these 6 % fade, and the rest is overload.
 std::int64_t lasting_growth(const CompleteRuns& runs) {
   std::int64_t growth = 0, earlier = 0;
-  for (const LoadRun* run : runs) {
-    growth += run->backlog_growth;
-    earlier += run->earlier_growth;
+  for (const RunRow* run : runs) {
+    growth += run->load.backlog_growth;
+    earlier += run->load.earlier_growth;
   }
   return growth - std::max<std::int64_t>(earlier - growth, 0);
 }
@@ -58,7 +57,8 @@ Certainty judge_load(const RequestCounts& counts, const CompleteRuns& runs, std:
   const bool keeps_up = counts.keep_up(excused);
   if (counts.ok == 0) return Certainty::clearly_false;
   if (runs.size() == 1) return keeps_up ? Certainty::likely_true : Certainty::likely_false;
-  const Margins failed = margins_of_sum(runs, [](const LoadRun& run) { return run.failed; });
+  const Margins failed =
+      margins_of_sum(runs, [](const RunRow& run) { return counts_of(run).failed; });
   const Margins growth = margins_of_sum(runs, growth_of);
   if (keeps_up) {
     // The cost of faults varies between seeds, and is itself only an estimate.
@@ -81,72 +81,45 @@ Certainty judge_load(const RequestCounts& counts, const CompleteRuns& runs, std:
 }
 
 // If the runs give no whole interval, as for the maximum, a rare percentile or a metric that does
-// not vary, then an answer is clear if each run gives it.
-Certainty judge_objective(const CurvePoint& point, const CompleteRuns& runs,
-                          const PointCriteria& criteria) {
-  const Requirement& objective = *criteria.objective;
-  const MetricEstimate estimate = point.estimate(criteria.metrics, objective.metric.name);
+// not vary, then an answer is clear if each run gives it. Runs that have not settled can only miss.
+Certainty judge_objective(const Requirement& objective, std::span<const Metric> metrics,
+                          const CompleteRuns& runs, const CellTotals& totals, CurvePoint& point) {
+  const std::size_t index = index_of(metrics, objective.metric.name);
+  const MetricEstimate& estimate = point.estimates[index];
+  const auto status_in = [&](const RunRow* run) {
+    return objective.status_for(run->value(metrics, index));
+  };
+  const auto inexact =
+      std::ranges::find(totals.inexact_metrics, objective.metric.name, &UndecidedTotal::name);
+  const auto is_unfinished = [&](const RunRow* run) {
+    return run->value(metrics, index).kind == MetricValue::Kind::at_least &&
+           status_in(run) != BoundStatus::met;
+  };
+  if (inexact != totals.inexact_metrics.end() && std::ranges::any_of(runs, is_unfinished))
+    point.unfinished = *inexact;
   if (estimate.runs == 0 || point.unfinished) return Certainty::clearly_false;
   const auto meets = [&](WideSigned fine) {
     return objective.is_met_by(static_cast<std::uint64_t>(fine >> fine_bits));
   };
   const bool is_met = meets(estimate.value);
-  const auto agrees = [&](const LoadRun* run) {
-    return is_met ==
-           (objective.status_for(run->metrics.value(objective.metric)) == BoundStatus::met);
+  const auto agrees = [&](const RunRow* run) {
+    return is_met == (status_in(run) == BoundStatus::met);
   };
-  const auto widened = [&](WideSigned end) {
-    return is_met && criteria.is_confirmation ? std::max<WideSigned>(2 * end - estimate.value, 0)
-                                              : end;
-  };
-  const bool is_certain =
-      estimate.low && estimate.high
-          ? meets(widened(*estimate.low)) == meets(widened(*estimate.high))
-          : runs.size() >= min_runs_for_interval && std::ranges::all_of(runs, agrees);
-  if (is_met) return is_certain ? Certainty::clearly_true : Certainty::likely_true;
+  bool is_certain = runs.size() >= min_runs_for_interval && std::ranges::all_of(runs, agrees);
+  if (estimate.low && estimate.high) is_certain = meets(*estimate.low) == meets(*estimate.high);
+  if (is_met)
+    return is_certain && point.is_settled ? Certainty::clearly_true : Certainty::likely_true;
+  is_certain |= objective.is_limit() && estimate.low && !meets(*estimate.low);
   return is_certain ? Certainty::clearly_false : Certainty::likely_false;
 }
 
-// In a busy queue, the slowest requests come in a few bursts. The usual interval of a percentile
-// then has no upper end, however long the runs are. But each run of a steady state has nearly the
-// same percentile, so their spread gives an interval (sectioning; Asmussen and Glynn, Stochastic
-// Simulation, 2007, section III.5). Short runs tend to have a lower percentile than all together,
-// so the interval reaches around both. It needs ten requests beyond the percentile in each run.
-void bound_by_sections(const Metric& metric, const CompleteRuns& runs, MetricEstimate& estimate) {
-  const std::optional<Ratio> share = percentile_of(metric.figure());
-  if (!share || !metric.is_pooled() || runs.size() < 3) return;
-  std::vector<WideSigned> values;
-  for (const LoadRun* run : runs) {
-    const std::uint64_t requests =
-        metric.selection().empty() ? run->invoked : run->metrics.requests_of(metric).count();
-    const std::uint64_t latency = run->metrics.value(metric).value;
-    if (requests - share->of(requests) < 10 || latency == failed_latency) return;
-    values.push_back(WideSigned{latency} << fine_bits);
-  }
-  const WideSigned mean =
-      std::accumulate(values.begin(), values.end(), WideSigned{0}) / std::ssize(values);
-  // A percentile is known only to its bucket, even if all runs agree.
-  const WideSigned margin =
-      std::max(plain_margin(margins_of(values, {95, 100})), estimate.value / 128);
-  // A latency errs by a factor, so a wide interval still ends above zero.
-  const WideSigned lower = std::min(mean, estimate.value);
-  estimate.low = lower == 0 ? 0 : lower * lower / (lower + margin);
-  estimate.high = std::max(mean, estimate.value) + margin;
-}
-
-std::uint64_t drift_of(const RequestCounts& counts, const CompleteRuns& runs) {
-  if (runs.size() == 1) return 0;
-  const WideSigned growth = counts.backlog_growth - margins_of_sum(runs, growth_of).below;
-  return growth <= 0 ? 0 : static_cast<std::uint64_t>(growth * 1'000'000 / backlog_of(runs));
-}
-
-std::vector<BusyResources> mean_usage(const CompleteRuns& runs) {
-  std::vector<BusyResources> groups = runs.front()->busiest_by_group;
+auto mean_usage(const CompleteRuns& runs) {
+  auto groups = runs.front()->load.busiest;
   for (std::size_t g = 0; g < groups.size(); ++g) {
     for (std::size_t r = 0; r < resource_count; ++r) {
       std::uint64_t sum = 0;
-      for (const LoadRun* run : runs) {
-        const BusiestNode& own = run->busiest_by_group[g][r];
+      for (const RunRow* run : runs) {
+        const BusiestNode& own = run->load.busiest[g][r];
         if (!groups[g][r].node) groups[g][r] = own;
         sum += own.share;
       }
@@ -172,7 +145,7 @@ std::optional<std::uint64_t> CurvePoint::value(std::span<const Metric> metrics,
 
 BusiestNode CurvePoint::busiest(Resource resource) const {
   BusiestNode most;
-  for (const BusyResources& group : busiest_by_group) {
+  for (const std::vector<BusiestNode>& group : busiest_by_group) {
     const BusiestNode& own = group[static_cast<std::size_t>(resource)];
     if (own.share > most.share) most = own;
   }
@@ -184,40 +157,35 @@ std::uint64_t CurvePoint::utilisation(std::size_t group) const {
 }
 
 bool CurvePoint::has_full_resource() const {
-  return std::ranges::any_of(busiest_by_group, [](const BusyResources& group) {
+  return std::ranges::any_of(busiest_by_group, [](const std::vector<BusiestNode>& group) {
     return std::ranges::any_of(group, is_full);
   });
 }
 
-CurvePoint point_of(OfferedLoad load, std::span<const LoadRun> runs,
-                    const PointCriteria& criteria) {
+CurvePoint point_of(OfferedLoad load, const MeasuredCell& cell, const PointCriteria& criteria) {
   CurvePoint point;
   point.load = load;
+  point.seeds = cell.order.seeds.text();
   CompleteRuns complete;
-  MetricTotals totals;
-  for (const LoadRun& run : runs) {
-    if (!run.trouble.empty()) continue;
-    point.add(run);
-    totals.add(criteria.metrics, run.metrics, complete.size());
-    complete.push_back(&run);
-    if (!criteria.objective) continue;
-    const MetricValue value = run.metrics.value(criteria.objective->metric);
-    if (value.kind == MetricValue::Kind::at_least &&
-        criteria.objective->status_for(value) != BoundStatus::met)
-      point.unfinished = value;
+  for (const RunRow* run : cell.rows) {
+    if (run->verdict != Verdict::held) continue;
+    point.add(counts_of(*run));
+    complete.push_back(run);
   }
-  if (complete.empty() || point.invoked == 0) return point;
+  if (point.invoked == 0) return point;
+  const MetricTotals& totals = cell.totals.metrics;
   point.throughput = totals.requests.throughput.milli();
-  for (const Metric& metric : criteria.metrics) {
-    MetricEstimate estimate = totals.estimate(criteria.metrics, point.estimates.size());
-    if (!criteria.has_faults) bound_by_sections(metric, complete, estimate);
-    point.estimates.push_back(estimate);
-  }
+  point.is_settled = totals.steadiness.is_settled();
+  for (std::size_t k = 0; k < criteria.metrics.size(); ++k)
+    point.estimates.push_back(totals.estimate(criteria.metrics, k));
   point.busiest_by_group = mean_usage(complete);
   point.keeps_up = judge_load(point, complete, criteria.cost_of_faults);
-  point.drift = drift_of(point, complete);
-  if (criteria.objective)
-    point.meets_objective = std::min(point.keeps_up, judge_objective(point, complete, criteria));
+  if (!criteria.objectives.empty()) point.meets_objective = point.keeps_up;
+  for (const Requirement& each : criteria.objectives) {
+    point.meets_objective =
+        std::min(point.meets_objective,
+                 judge_objective(each, criteria.metrics, complete, cell.totals, point));
+  }
   return point;
 }
 

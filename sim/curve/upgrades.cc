@@ -29,20 +29,25 @@ void speed_up(Value& value) {
 }
 
 // A number, a ratio and a rate all begin with a whole number. An option that is null has no limit.
-void double_option(Value& config, std::string_view path) {
-  const std::size_t dot = path.find('.');
-  Value* option = config.find(path.substr(0, dot));
-  if (option == nullptr || option->is(Value::Kind::null)) return;
-  if (dot != std::string_view::npos) return double_option(*option, path.substr(dot + 1));
-  const std::size_t end =
-      std::min(option->text.find_first_not_of("0123456789"), option->text.size());
-  if (end > 0 && end < 18)
-    option->text.replace(0, end, std::to_string(2 * std::stoull(option->text)));
+// One in a list is doubled in each element.
+void double_option(Value& value, std::string_view path) {
+  if (value.is(Value::Kind::array)) {
+    for (Value& each : value.children) double_option(each, path);
+  } else if (!path.empty()) {
+    if (Value* member = value.find(take_until(path, '.'))) double_option(*member, path);
+  } else {
+    const std::size_t end = std::min(value.text.find_first_not_of("0123456789"), value.text.size());
+    if (end > 0 && end < 18)
+      value.text.replace(0, end, std::to_string(2 * std::stoull(value.text)));
+  }
 }
 
+// The parts of a type are the elements of a list, or the forms that a value may have.
 void find_limits(const TypeInfo& type, const std::string& prefix, std::vector<std::string>& paths) {
+  for (const TypeInfo& part : type.parts) find_limits(part, prefix, paths);
   for (const FieldInfo& each : type.fields) {
-    if (each.is_capacity_limit) paths.push_back(prefix + each.name);
+    if (each.is_capacity_limit && std::ranges::count(paths, prefix + each.name) == 0)
+      paths.push_back(prefix + each.name);
     find_limits(each.type, formatted("{}{}.", prefix, each.name), paths);
   }
 }
@@ -72,14 +77,10 @@ class UpgradeList {
       add(word_for(resource), groups,
           [&](Value& group) { speed_up(*group.find(name_of(resource))); });
     }
-    std::vector<std::string> paths;
-    find_limits(like.algorithm->config.info(), "", paths);
-    for (const std::string& path : paths) {
+    for (const std::string& path : limits_of(*like.algorithm)) {
       add(path, groups, [&](Value& group) {
         double_option(group, "config." + path);
-        if (Value* variants = group.find("variants")) {
-          for (Value& variant : variants->children) double_option(variant, "config." + path);
-        }
+        double_option(group, "variants.config." + path);
       });
     }
     // A job model has costs of its own, so more servers stand for faster ones. Faults name nodes by
@@ -143,6 +144,12 @@ std::vector<Upgrade> upgrades_of(const Scenario& scenario, const CurvePoint& lim
   return std::move(list.upgrades);
 }
 
+std::vector<std::string> limits_of(const AlgorithmInfo& algorithm) {
+  std::vector<std::string> paths;
+  find_limits(algorithm.config.info(), "", paths);
+  return paths;
+}
+
 std::string word_for(Resource resource) {
   const bool is_acronym = resource == Resource::cpu || resource == Resource::nic;
   return is_acronym ? upper(name_of(resource)) : std::string(name_of(resource));
@@ -169,23 +176,6 @@ Note reordering_note(std::string_view gain) {
                     "use TCP, so try --set transport=tcp",
                     gain),
           "network.transport"};
-}
-
-std::optional<Note> transport_warning(const std::vector<Scenario>& variants,
-                                      const std::vector<std::string>& labels,
-                                      std::string_view varied) {
-  std::vector<std::string> over_tcp;
-  for (std::size_t v = 0; v < variants.size(); ++v) {
-    if (variants[v].network.uses(Transport::tcp)) over_tcp.push_back(labels[v]);
-  }
-  if (over_tcp.empty() || over_tcp.size() == variants.size() ||
-      varied.find("transport") != varied.npos)
-    return std::nullopt;
-  return Note("transports_differ",
-              formatted("only {} ran over TCP, so the transport may explain the difference; add "
-                        "--set transport=tcp",
-                        first_few(over_tcp, 3)),
-              "network.transport");
 }
 
 }  // namespace ballast

@@ -26,6 +26,8 @@ enum class UpgradeSize : std::uint8_t { smallest, busiest, all };
 // `limit` of the line. The options are those marked with Field::limits_capacity().
 std::vector<Upgrade> upgrades_of(const Scenario& scenario, const CurvePoint& limit,
                                  UpgradeSize size);
+// Returns the paths of those options, such as "adaptive_limit.aimd.max".
+std::vector<std::string> limits_of(const AlgorithmInfo& algorithm);
 // Returns "CPU", "NIC", "disk" or "workers".
 std::string word_for(Resource resource);
 
@@ -35,9 +37,5 @@ std::optional<Scenario> without_reordering(const Scenario& scenario);
 // For a variant that does better in that experiment: `gain` continues "with links that keep the
 // order".
 Note reordering_note(std::string_view gain);
-// A warning if some variants run over TCP and others do not, unless that is what was `varied`.
-std::optional<Note> transport_warning(const std::vector<Scenario>& variants,
-                                      const std::vector<std::string>& labels,
-                                      std::string_view varied);
 
 }  // namespace ballast

@@ -1,6 +1,8 @@
 #include "sim/measure/histogram.h"
 
 #include <algorithm>
+#include <charconv>
+#include <utility>
 
 #include "sim/base/assert.h"
 #include "sim/base/fixed_math.h"
@@ -21,6 +23,12 @@ std::uint64_t Histogram::upper_end(std::size_t bucket) {
   return ((top + 1) << shift) - 1;
 }
 
+void Histogram::make_room(std::size_t first, std::size_t end) {
+  if (buckets_.empty()) first_ = first;
+  if (first < first_) buckets_.insert(buckets_.begin(), std::exchange(first_, first) - first, 0);
+  if (end > this->end()) buckets_.resize(end - first_);
+}
+
 void Histogram::clear() {
   std::fill(buckets_.begin(), buckets_.end(), 0);
   count_ = failures_ = 0;
@@ -30,9 +38,9 @@ void Histogram::clear() {
 }
 
 void Histogram::add(const Histogram& other) {
-  if (other.buckets_.size() > buckets_.size()) buckets_.resize(other.buckets_.size());
-  const std::size_t first = bucket(at_least_zero(other.min_));
-  for (std::size_t i = first; i < other.buckets_.size(); ++i) buckets_[i] += other.buckets_[i];
+  if (!other.buckets_.empty()) make_room(other.first_, other.end());
+  for (std::size_t i = other.first_; i < other.end(); ++i)
+    buckets_[i - first_] += other.buckets_[i - other.first_];
   count_ += other.count_;
   failures_ += other.failures_;
   sum_ += other.sum_;
@@ -46,7 +54,7 @@ std::vector<std::uint64_t> Histogram::state() const {
       static_cast<std::uint64_t>(min_.ns), static_cast<std::uint64_t>(max_.ns)};
   for (std::size_t i = 0; i < buckets_.size(); ++i) {
     if (buckets_[i] == 0) continue;
-    all.push_back(i);
+    all.push_back(first_ + i);
     all.push_back(buckets_[i]);
   }
   return all;
@@ -58,8 +66,8 @@ std::optional<Histogram> Histogram::from(const std::vector<std::uint64_t>& state
   Histogram h;
   for (std::size_t i = 4; i < state.size(); i += 2) {
     const std::uint64_t where = state[i];
-    if (where >= max_buckets || where < h.buckets_.size()) return std::nullopt;
-    h.buckets_.resize(static_cast<std::size_t>(where) + 1);
+    if (where >= max_buckets || where < h.end()) return std::nullopt;
+    h.make_room(where, where + 1);
     h.buckets_.back() = state[i + 1];
     h.count_ += state[i + 1];
   }
@@ -83,11 +91,11 @@ Duration Histogram::quantile(Ratio share) const {
   const auto rank =
       std::max<std::uint64_t>(1, static_cast<std::uint64_t>(product / share.denominator));
   std::uint64_t seen = 0;
-  for (std::size_t i = bucket(at_least_zero(min_)); i < buckets_.size(); ++i) {
-    seen += buckets_[i];
+  for (std::size_t i = first_; i < end(); ++i) {
+    seen += buckets_[i - first_];
     if (seen >= rank) {
-      const Duration end{static_cast<std::int64_t>(upper_end(i))};
-      return std::clamp(end, min_, max_);
+      const Duration last{static_cast<std::int64_t>(upper_end(i))};
+      return std::clamp(last, min_, max_);
     }
   }
   return Duration::max();
@@ -99,8 +107,8 @@ std::int64_t Histogram::interpolated(Ratio share) const {
   // Ranks are scaled by the denominator, because they can be fractional.
   const Wide rank = static_cast<Wide>(count_) * share.numerator;
   Wide seen = 0;
-  for (std::size_t i = 0; i < buckets_.size(); ++i) {
-    const Wide here = static_cast<Wide>(buckets_[i]) * share.denominator;
+  for (std::size_t i = first_; i < end(); ++i) {
+    const Wide here = static_cast<Wide>(buckets_[i - first_]) * share.denominator;
     if (seen + here < rank || here == 0) {
       seen += here;
       continue;
@@ -117,8 +125,8 @@ std::int64_t Histogram::interpolated(Ratio share) const {
 
 std::vector<Histogram::Bucket> Histogram::used_buckets() const {
   std::vector<Bucket> used;
-  for (std::size_t i = bucket(at_least_zero(min_)); i < buckets_.size(); ++i) {
-    if (buckets_[i] > 0) used.push_back({upper_end(i), buckets_[i]});
+  for (std::size_t i = 0; i < buckets_.size(); ++i) {
+    if (buckets_[i] > 0) used.push_back({upper_end(first_ + i), buckets_[i]});
   }
   if (failures_ > 0) used.push_back({at_least_zero(Duration::max()), failures_});
   return used;
@@ -133,7 +141,7 @@ std::pair<std::uint64_t, std::uint64_t> Histogram::bucket_around(Duration value)
 std::uint64_t Histogram::count_up_to(Duration value) const {
   const std::size_t last = bucket(static_cast<std::uint64_t>(value.ns));
   std::uint64_t count = 0;
-  for (std::size_t i = 0; i <= last && i < buckets_.size(); ++i) count += buckets_[i];
+  for (std::size_t i = first_; i <= last && i < end(); ++i) count += buckets_[i - first_];
   return count;
 }
 
@@ -146,18 +154,17 @@ std::uint64_t Histogram::share_up_to(std::int64_t fine) const {
   // A bucket includes its upper end.
   const std::size_t own = bucket((value + (1u << fine_bits) - 1) >> fine_bits);
   std::uint64_t below = 0;
-  const std::size_t first = bucket(at_least_zero(min_));
-  for (std::size_t i = first; i < own && i < buckets_.size(); ++i) below += buckets_[i];
+  for (std::size_t i = first_; i < own && i < end(); ++i) below += buckets_[i - first_];
   Wide rank = static_cast<Wide>(below) << bits;
-  if (own < buckets_.size() && buckets_[own] > 0) {
+  if (own >= first_ && own < end()) {
     const std::uint64_t low = own == 0 ? 0 : upper_end(own - 1);
     const std::uint64_t width = upper_end(own) - low;
     if (width > 0) {
       const Wide inside =
           (static_cast<Wide>(value - (low << fine_bits)) << bits) / width >> fine_bits;
-      rank += inside * buckets_[own];
+      rank += inside * buckets_[own - first_];
     } else {
-      rank += static_cast<Wide>(buckets_[own]) << bits;
+      rank += static_cast<Wide>(buckets_[own - first_]) << bits;
     }
   }
   SIM_ASSERT(rank <= static_cast<Wide>(count_) << bits, "a share is at most the whole");
@@ -171,16 +178,46 @@ std::uint64_t Histogram::hill_index_milli(Ratio share) const {
   const std::uint64_t base = fixed::minus_log2(threshold);
   std::uint64_t values = 0;
   Wide sum = 0;  // of log2(value / threshold) in Q56
-  for (std::size_t i = bucket(threshold) + 1; i < buckets_.size(); ++i) {
-    if (buckets_[i] == 0) continue;
+  for (std::size_t i = std::max(first_, bucket(threshold) + 1); i < end(); ++i) {
+    const std::uint64_t count = buckets_[i - first_];
+    if (count == 0) continue;
     const std::uint64_t middle = upper_end(i - 1) + (upper_end(i) - upper_end(i - 1) + 1) / 2;
-    values += buckets_[i];
-    sum += static_cast<Wide>(base - fixed::minus_log2(middle)) * buckets_[i];
+    values += count;
+    sum += static_cast<Wide>(base - fixed::minus_log2(middle)) * count;
   }
   if (values < least || sum == 0) return 0;
   // 1 / ln = log2(e) / log2.
   const Wide mean_log2 = sum / values;
   return static_cast<std::uint64_t>((static_cast<Wide>(fixed::log2_e) * 1000 >> 4) / mean_log2);
+}
+
+void write_compactly(JsonWriter& w, const std::vector<std::uint64_t>& state) {
+  std::string text;
+  for (const std::uint64_t number : state)
+    text += (text.empty() ? "" : " ") + std::to_string(number);
+  w.value(std::string_view(text));
+}
+
+std::vector<std::uint64_t> compact_state(const Value& v) {
+  if (!v.is(Value::Kind::string)) return {};
+  std::vector<std::uint64_t> state;
+  const char* end = v.text.data() + v.text.size();
+  for (const char* at = v.text.data(); at < end; ++at) {
+    const auto number = std::from_chars(at, end, state.emplace_back());
+    if (number.ec != std::errc{} || (number.ptr < end && *number.ptr != ' ')) return {};
+    at = number.ptr;
+  }
+  return state;
+}
+
+void write_json(JsonWriter& w, const Histogram& histogram) {
+  write_compactly(w, histogram.state());
+}
+
+bool read(const Value& v, Histogram& out, Reader& r, const Limits&) {
+  const std::optional<Histogram> made = Histogram::from(compact_state(v));
+  if (made) out = *made;
+  return made || r.wrong(v, "a histogram");
 }
 
 }  // namespace ballast

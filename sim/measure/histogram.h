@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "sim/base/ratio.h"
+#include "sim/base/read.h"
 #include "sim/base/time.h"
 #include "sim/base/wide.h"
 
@@ -32,9 +33,9 @@ class Histogram {
   void record(Duration value) {
     const std::uint64_t ns = value.ns < 0 ? 0 : static_cast<std::uint64_t>(value.ns);
     const std::size_t where = bucket(ns);
-    if (where >= buckets_.size()) [[unlikely]]
-      buckets_.resize(where + 1);
-    ++buckets_[where];
+    if (where - first_ >= buckets_.size()) [[unlikely]]
+      make_room(where, where + 1);
+    ++buckets_[where - first_];
     ++count_;
     sum_ += ns;
     min_ = std::min(min_, value);
@@ -87,13 +88,25 @@ class Histogram {
     return (static_cast<std::size_t>(shift) << sub_bits) + static_cast<std::size_t>(value >> shift);
   }
   static std::uint64_t upper_end(std::size_t bucket);
+  void make_room(std::size_t first, std::size_t end);
+  std::size_t end() const { return first_ + buckets_.size(); }
 
-  std::vector<std::uint64_t> buckets_;  // grows on demand
-  std::uint64_t count_ = 0;             // This includes the failures.
+  // A command may keep thousands of histograms, so each has only the buckets from `first_` on that
+  // its values need.
+  std::vector<std::uint64_t> buckets_;
+  std::size_t first_ = 0;
+  std::uint64_t count_ = 0;  // This includes the failures.
   std::uint64_t failures_ = 0;
   Wide sum_ = 0;
   Duration min_ = Duration::max();
   Duration max_;
 };
+
+// A histogram is stored as one compact string, because a sweep may have thousands of cells.
+void write_json(JsonWriter& w, const Histogram& histogram);
+bool read(const Value& v, Histogram& out, Reader& r, const Limits& limits = {});
+void write_compactly(JsonWriter& w, const std::vector<std::uint64_t>& state);
+// Returns an empty list unless the value is a string of numbers.
+std::vector<std::uint64_t> compact_state(const Value& v);
 
 }  // namespace ballast

@@ -64,6 +64,16 @@ bool has_value(const Requests& requests, const Metric& metric) {
   return is_part_of_throughput ? requests.throughput.ns > 0 : requests.count() > 0;
 }
 
+// A system that starts empty gets slower and fails more until it has settled.
+void keep_lower_limit(const Metric& metric, const Steadiness& steadiness, MetricEstimate& e) {
+  const bool is_rising = metric.is_pooled() && !metric.higher_is_better;
+  if (!is_rising && !e.low) return;  // The figure is the same in all runs.
+  e.is_settled = false;
+  e.high.reset();
+  e.low = e.low.value_or(e.value);
+  if (!is_rising || steadiness.is_falling() || e.runs < min_steady_runs) e.low.reset();
+}
+
 }  // namespace
 
 std::string Metric::selection() const {
@@ -165,6 +175,7 @@ std::optional<Quotient> RunMetrics::part(const Metric& metric) const {
 void MetricTotals::add(std::span<const Metric> metrics, const RunMetrics& run,
                        std::uint64_t place) {
   requests.add(run.requests);
+  steadiness.add(run.steadiness);
   keep_least(spared_leader_group_size, run.spared_leader_group_size);
   runs.add_latencies(place, run.requests.ranked());
   for (const auto& [selection, some] : run.selected) {
@@ -182,6 +193,7 @@ void MetricTotals::add(std::span<const Metric> metrics, const RunMetrics& run,
 void MetricTotals::add(const MetricTotals& other) {
   requests.add(other.requests);
   runs.add(other.runs);
+  steadiness.add(other.steadiness);
   for (const SelectedTotals& each : other.selected) {
     SelectedTotals& totals = place_of(selected, each.selection);
     totals.requests.add(each.requests);
@@ -211,11 +223,14 @@ std::optional<std::uint64_t> MetricTotals::value(std::span<const Metric> metrics
 MetricEstimate MetricTotals::estimate(std::span<const Metric> metrics, std::size_t index,
                                       Ratio confidence) const {
   const std::vector<Quotient> parts = runs.parts(index);
+  const Metric& metric = metrics[index];
+  const bool is_steady = steadiness.runs > 0;
+  const std::uint64_t min_runs =
+      is_steady && metric.is_pooled() ? min_steady_runs : min_runs_for_interval;
   MetricEstimate e =
-      parts.empty() ? MetricEstimate{} : estimate_mean(linearised(parts), confidence);
+      parts.empty() ? MetricEstimate{} : estimate_mean(linearised(parts), confidence, min_runs);
   e.runs = runs.runs(index);
   if (e.runs == 0) return e;
-  const Metric& metric = metrics[index];
   if (has_failed_run(metric, parts)) return {e.runs, WideSigned{failed_latency} << fine_bits};
   const Requests& own = requests_of(metric);
   if (metric.is_pooled()) e.value = WideSigned{own.value(metric).value} << fine_bits;
@@ -227,13 +242,16 @@ MetricEstimate MetricTotals::estimate(std::span<const Metric> metrics, std::size
       may_spare_leader_by_luck(spared_leader_group_size.value_or(0), e.runs, confidence);
   if (metric.is_heavy_tailed || e.lacks_lost_leader) {
     e.low = e.high = std::nullopt;
-    return e;
-  }
-  if (const std::optional<Ratio> share = percentile_of(metric.figure());
-      share && metric.is_pooled()) {
+  } else if (metric.statistic == RequestStatistic::mean && is_steady && e.high) {
+    // Runs that have missed the rare long queues lie too low, and agree too well.
+    *e.high += e.value * missed_bursts / (steadiness.independent_of(own.count()) + 1);
+  } else if (const std::optional<Ratio> share = percentile_of(metric.figure());
+             share && metric.is_pooled()) {
     const SelectedTotals* totals = totals_of(selected, metric);
+    std::optional<std::uint64_t> independent;
+    if (is_steady) independent = std::max<std::uint64_t>(steadiness.independent_of(own.count()), 1);
     (totals == nullptr ? runs : totals->latencies)
-        .bound_percentile(own.ranked(), *share, confidence, e);
+        .bound_percentile(own.ranked(), *share, confidence, independent, e);
   }
   // A few shares can exceed 100 %, such as that of the replicas that moved.
   const auto is_within_whole = [&](const Quotient& part) {
@@ -244,6 +262,11 @@ MetricEstimate MetricTotals::estimate(std::span<const Metric> metrics, std::size
   // The value of a pooled metric is rounded, which must not put it outside.
   if (e.low) e.low = std::min(*e.low, e.value);
   if (e.high) e.high = std::max(*e.high, e.value);
+  if (e.limited_runs > 0) {
+    e.low = e.low.value_or(e.value);
+    e.high.reset();
+  }
+  if (!steadiness.is_settled()) keep_lower_limit(metric, steadiness, e);
   return e;
 }
 

@@ -9,6 +9,7 @@
 
 #include "sim/measure/histogram.h"
 #include "sim/measure/over_runs.h"
+#include "sim/measure/steadiness.h"
 #include "sim/protocol/checking/meter.h"
 
 namespace ballast {
@@ -108,6 +109,7 @@ struct RunMetrics {
   // size of that group. Otherwise it is 0.
   std::uint32_t spared_leader_group_size = 0;
   std::map<std::string, Requests> selected = {};  // The key is a Metric::selection().
+  Steadiness steadiness = {};  // This is set if the requests are meant to show the steady state.
 
   const Requests& requests_of(const Metric& metric) const;
   MetricValue value(const Metric& metric) const;
@@ -134,6 +136,7 @@ struct MetricTotals {
   std::vector<std::uint64_t> limited_runs;
   std::optional<std::uint32_t> spared_leader_group_size;  // The least of all runs; see RunMetrics.
   std::vector<SelectedTotals> selected;
+  Steadiness steadiness;
 
   const Requests& requests_of(const Metric& metric) const;
   // `place` is that of the run's seed in the list of seeds.
@@ -150,7 +153,8 @@ struct MetricTotals {
              field("runs", &MetricTotals::runs).needed(),
              field("limited_runs", &MetricTotals::limited_runs),
              field("spared_leader_among", &MetricTotals::spared_leader_group_size),
-             field("selected", &MetricTotals::selected)};
+             field("selected", &MetricTotals::selected),
+             field("steadiness", &MetricTotals::steadiness)};
 };
 
 // Returns the value of a metric that needs requests, in a run without any.

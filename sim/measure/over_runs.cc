@@ -24,6 +24,29 @@ WideSigned binomial_margin(WideSigned share, std::uint64_t requests, StandardErr
   return WideSigned{fixed::square_root(variance)} * reach >> standard_error_bits;
 }
 
+// Turns the margin of a share into that of an error by a factor, which never takes all of it.
+WideSigned margin_by_factor(WideSigned share, WideSigned margin) {
+  return share * margin / (share + margin + 1);
+}
+
+std::pair<std::uint64_t, std::uint64_t> bucket_at(const Histogram& all, WideSigned rank) {
+  return Histogram::bucket_around(all.quantile({static_cast<std::uint64_t>(rank), whole_share}));
+}
+
+// In a steady queue, the slowest requests come in a few bursts. If all runs have missed the large
+// ones, their tail looks too short. But the true tail goes on as it has begun. So this goes down by
+// the margin and by the missed bursts, and reaches as many times above the percentile. Without
+// one independent request beyond the percentile, nothing bounds it.
+std::optional<WideSigned> extrapolated_end(const Histogram& all, WideSigned rank, WideSigned margin,
+                                           std::uint64_t independent) {
+  const WideSigned beyond = whole_share - rank;
+  if ((beyond + 1) * independent < whole_share) return std::nullopt;
+  margin += missed_bursts * std::max<WideSigned>(rank - beyond, 0) / independent;
+  const WideSigned value = bucket_at(all, rank).second;
+  const WideSigned lower = bucket_at(all, rank - margin_by_factor(rank, margin)).first;
+  return std::min<WideSigned>(value * value / std::max<WideSigned>(lower, 1), Duration::max().ns);
+}
+
 }  // namespace
 
 std::vector<WideSigned> linearised(std::span<const Quotient> parts) {
@@ -59,10 +82,11 @@ Margins margins_of(std::span<const WideSigned> values, Ratio confidence) {
   return margins;
 }
 
-MetricEstimate estimate_mean(std::span<const WideSigned> values, Ratio confidence) {
+MetricEstimate estimate_mean(std::span<const WideSigned> values, Ratio confidence,
+                             std::uint64_t min_runs) {
   SIM_ASSERT(!values.empty(), "a mean needs a value");
   MetricEstimate mean{values.size(), mean_of_values(values)};
-  if (values.size() < min_runs_for_interval) return mean;
+  if (values.size() < min_runs) return mean;
   const Margins margins = margins_of(values, confidence);
   if (margins.standard_error == 0) return mean;
   mean.low = std::max<WideSigned>(mean.value - margins.below, 0);  // No metric is negative.
@@ -143,28 +167,31 @@ std::vector<Quotient> OverRuns::shares_above(std::uint64_t nanoseconds) const {
 // takes an interval for the share of requests beyond the percentile, and reads off the latencies at
 // its ends. If that share may be 1 % larger, then the true p95 may be the measured p96.
 void OverRuns::bound_percentile(const Histogram& all, Ratio share, Ratio confidence,
+                                std::optional<std::uint64_t> independent,
                                 MetricEstimate& estimate) const {
   // Many requests may have the very latency of the percentile, as all failures have. They count as
   // slower for the lower end, and as faster for the upper end.
   const auto [first, last] = Histogram::bucket_around(all.quantile(share));
   const std::vector<Quotient> slower = shares_above(last);
   const std::vector<Quotient> no_faster = shares_above(std::max<std::uint64_t>(first, 1) - 1);
-  if (slower.size() < min_runs_for_interval || all.count() == 0) return;
+  if (slower.size() < (independent ? min_steady_runs : min_runs_for_interval) || all.count() == 0)
+    return;
 
   const WideSigned rank = WideSigned{whole_share} * share.numerator / share.denominator;
-  const WideSigned least_margin =
-      binomial_margin(rank, all.count(), student_quantile(confidence, slower.size() - 1));
-  const WideSigned low =
-      rank - std::max(margins_of(linearised(no_faster), confidence).below, least_margin);
-  const WideSigned high =
-      rank + std::max(margins_of(linearised(slower), confidence).above, least_margin);
-  const auto latency_at = [&](WideSigned place) {
-    return all.quantile({static_cast<std::uint64_t>(place), whole_share});
-  };
-  estimate.low =
-      low <= 0 ? 0 : WideSigned{Histogram::bucket_around(latency_at(low)).first} << fine_bits;
-  if (high < whole_share)
-    estimate.high = WideSigned{Histogram::bucket_around(latency_at(high)).second} << fine_bits;
+  const WideSigned beyond = whole_share - rank;
+  const std::uint64_t degrees = independent ? *independent : slower.size() - 1;
+  const WideSigned least_margin = binomial_margin(rank, independent.value_or(all.count()),
+                                                  student_quantile(confidence, degrees));
+  const WideSigned below =
+      std::max(margins_of(linearised(no_faster), confidence).below, least_margin);
+  const WideSigned above = std::max(margins_of(linearised(slower), confidence).above, least_margin);
+  const WideSigned low = rank - (independent ? margin_by_factor(rank, below) : below);
+  const WideSigned high = rank + (independent ? margin_by_factor(beyond, above) : above);
+  estimate.low = low <= 0 ? 0 : WideSigned{bucket_at(all, low).first} << fine_bits;
+  const std::optional<WideSigned> least_end =
+      independent ? extrapolated_end(all, rank, below, *independent) : 0;
+  if (high < whole_share && least_end)
+    estimate.high = std::max<WideSigned>(bucket_at(all, high).second, *least_end) << fine_bits;
 }
 
 // --- Saving --------------------------------------------------------------------------------------
@@ -196,6 +223,14 @@ std::optional<OverRuns> OverRuns::from(const std::vector<std::uint64_t>& state) 
       group.latencies.push_back({rest[0], rest[1]});
   }
   return rest.empty() ? std::optional(all) : std::nullopt;
+}
+
+void write_json(JsonWriter& w, const OverRuns& runs) { write_compactly(w, runs.state()); }
+
+bool read(const Value& v, OverRuns& out, Reader& r, const Limits&) {
+  const std::optional<OverRuns> made = OverRuns::from(compact_state(v));
+  if (made) out = *made;
+  return made || r.wrong(v, "the sums of runs");
 }
 
 }  // namespace ballast

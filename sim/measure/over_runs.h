@@ -21,6 +21,11 @@ namespace ballast {
 // Five runs all lie on one side of their median in 1 case out of 16. Without knowing their
 // distribution, nothing can then be claimed with 95 % confidence.
 inline constexpr std::uint64_t min_runs_for_interval = 6;
+// The figures of runs that have settled are nearly normal, so fewer are enough.
+inline constexpr std::uint64_t min_steady_runs = 3;
+// The upper end of a steady latency allows for so many more independent slow requests than were
+// seen.
+inline constexpr std::int64_t missed_bursts = 12;
 
 // A value in 1024ths of MetricValue::value, with its confidence interval.
 struct MetricEstimate {
@@ -33,6 +38,11 @@ struct MetricEstimate {
   bool lacks_lost_leader = false;  // There is no interval, because all runs may have been lucky.
   std::uint64_t limited_runs = 0;  // These runs gave only a lower limit, and so does the estimate.
   std::optional<std::uint64_t> of_successes = {};  // This stands beside a latency that has failed.
+  // If the runs were too short for the steady state, there is no `high`. Only a figure that is
+  // still rising keeps `low`, which is then all that is known of it.
+  bool is_settled = true;
+
+  bool is_one_sided() const { return limited_runs > 0 || !is_settled; }
 };
 
 // A part of a weighted mean, such as the latencies of a run and the number of its requests. `total`
@@ -56,7 +66,8 @@ struct Margins {
 Margins margins_of(std::span<const WideSigned> values, Ratio confidence);
 
 // The mean of one value for each run. REQUIRES a value.
-MetricEstimate estimate_mean(std::span<const WideSigned> values, Ratio confidence);
+MetricEstimate estimate_mean(std::span<const WideSigned> values, Ratio confidence,
+                             std::uint64_t min_runs = min_runs_for_interval);
 
 // Accumulates the metrics and the latencies of runs. Metrics are identified by an index.
 class OverRuns {
@@ -70,9 +81,10 @@ class OverRuns {
   std::uint64_t runs(std::size_t metric) const;
   // The sums of those groups that have a value.
   std::vector<Quotient> parts(std::size_t metric) const;
-  // Sets the ends of the interval of a percentile. `all` holds the latencies of all runs.
+  // Sets the ends of the interval of a percentile. `all` holds the latencies of all runs. Runs in
+  // the steady state also say how many `independent` requests those are worth.
   void bound_percentile(const Histogram& all, Ratio share, Ratio confidence,
-                        MetricEstimate& estimate) const;
+                        std::optional<std::uint64_t> independent, MetricEstimate& estimate) const;
 
   // Serialises the accumulator. from() is the inverse, and returns nothing for an invalid state.
   std::vector<std::uint64_t> state() const;
@@ -94,5 +106,8 @@ class OverRuns {
 
   std::array<RunGroup, 10> groups_;
 };
+
+void write_json(JsonWriter& w, const OverRuns& runs);
+bool read(const Value& v, OverRuns& out, Reader& r, const Limits& limits = {});
 
 }  // namespace ballast

@@ -27,14 +27,6 @@ std::size_t width_in_terminal(const ResultTable& table) {
   return total;
 }
 
-ResultCell value_without_interval(const Metric& metric, const MetricEstimate& estimate) {
-  ResultCell cell = estimate_cell(
-      metric.unit,
-      {.runs = estimate.runs, .value = estimate.value, .of_successes = estimate.of_successes});
-  cell.caveat.clear();
-  return cell;
-}
-
 void cut_off(ResultTable& table, std::size_t max_rows, std::string_view complete_source) {
   if (table.rows.size() <= max_rows) return;
   table.footnotes.push_back(formatted("and {}; {} has all cells",
@@ -55,7 +47,7 @@ ResultTable row_for_each_cell(const GridTable& grid, bool with_intervals) {
       const Metric& metric = grid.metrics[m];
       row.push_back({"", metric.name,
                      with_intervals ? estimate_cell(metric.unit, cell.values[m])
-                                    : value_without_interval(metric, cell.values[m])});
+                                    : brief_estimate_cell(metric.unit, cell.values[m])});
     }
     if (has_remarks) row.push_back({"", "remark", cell.remark});
     table.rows.push_back(std::move(row));
@@ -97,7 +89,7 @@ ResultTable with_axis_as_columns(const GridTable& grid, std::size_t axis) {
     };
     for (std::size_t m = 0; m < grid.metrics.size(); ++m) {
       add_row(grid.metrics[m].name, [&](const GridTable::Cell& cell) {
-        return value_without_interval(grid.metrics[m], cell.values[m]);
+        return brief_estimate_cell(grid.metrics[m].unit, cell.values[m]);
       });
     }
     if (std::ranges::any_of(line, [](const auto* cell) { return !cell->remark.empty(); }))
@@ -179,6 +171,18 @@ std::string grid_label(std::span<const std::string> axes, std::span<const std::s
     parts.push_back(speaks_for_itself ? settings[a] : formatted("{}={}", axes[a], settings[a]));
   }
   return joined(parts, separator);
+}
+
+std::string span_text(const CellSpec& cell) {
+  if (!cell.profile.empty()) return "runs with random faults";
+  if (!cell.warmup) return "the first " + to_text(cell.length);
+  return formatted("the steady state, from {} to {}", to_text(*cell.warmup), to_text(cell.length));
+}
+
+ResultRow span_columns(const CellSpec& cell) {
+  const std::string span = to_text(cell.warmup.value_or(Duration{})) + ".." + to_text(cell.length);
+  return {{"steady", cell.warmup.has_value()},
+          {"span", cell.profile.empty() ? span : ResultCell()}};
 }
 
 }  // namespace ballast

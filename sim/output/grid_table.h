@@ -8,6 +8,7 @@
 
 #include "sim/measure/metric.h"
 #include "sim/output/result.h"
+#include "sim/trials/cell_plan.h"
 
 namespace ballast {
 
@@ -46,5 +47,10 @@ struct GridTable {
 // does a value of the axis "setting", which is an assignment already.
 std::string grid_label(std::span<const std::string> axes, std::span<const std::string> settings,
                        std::string_view separator = " ");
+
+// Says what the figures of a cell describe: "the steady state, from 10 s to 40 s".
+std::string span_text(const CellSpec& cell);
+// Files have that in the columns "steady" and "span".
+ResultRow span_columns(const CellSpec& cell);
 
 }  // namespace ballast

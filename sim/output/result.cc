@@ -87,6 +87,7 @@ ResultCell estimate_cell(MetricUnit unit, const MetricEstimate& estimate) {
                     {"value", cell},         {"low", low},
                     {"high", high},          {"half_width", part(half_width)}};
   if (estimate.limited_runs > 0) members.push_back({"limited_runs", estimate.limited_runs});
+  if (!estimate.is_settled) members.push_back({"settled", false});
   const bool has_failed = estimate.runs > 0 && is_failed(estimate.value);
   const ResultCell of_successes = metric_cell(unit, estimate.of_successes);
   if (has_failed) members.insert(members.end(), {{"failed", true}, {"of_successes", of_successes}});
@@ -96,7 +97,7 @@ ResultCell estimate_cell(MetricUnit unit, const MetricEstimate& estimate) {
     if (estimate.of_successes) cell.text += formatted(" (ok: {})", of_successes.text);
     return cell;
   }
-  if (estimate.runs > 1 && estimate.runs < min_runs_for_interval)
+  if (estimate.runs > 1 && estimate.runs < min_runs_for_interval && !estimate.low)
     cell.caveat = formatted("an interval needs {} runs that have a value; give more --seeds",
                             min_runs_for_interval);
   if (estimate.runs > 1 && estimate.lacks_lost_leader)
@@ -104,9 +105,16 @@ ResultCell estimate_cell(MetricUnit unit, const MetricEstimate& estimate) {
         "no interval: the faults spared the leader in all runs, which may be luck; give more "
         "--seeds";
   const std::string number = cell.text;
+  if (!estimate.is_settled) {
+    cell.text = estimate.low ? ">=" + low.text : number + "?";
+    cell.caveat =
+        ">= and ?: the runs have not reached a steady state, so a figure is at best a lower limit";
+    return cell;
+  }
   if (estimate.limited_runs > 0) {
     cell.text = ">=" + number;
     cell.caveat = ">=: some runs gave only a lower limit, as when they ended during an outage";
+    return cell;
   }
   if (!estimate.low || low.text == high.text) return cell;
   if (!estimate.high)
@@ -115,6 +123,23 @@ ResultCell estimate_cell(MetricUnit unit, const MetricEstimate& estimate) {
         "longer duration";
   cell.text += " " + interval_text(number, low.text, estimate.high ? high.text : "?");
   return cell;
+}
+
+ResultCell brief_estimate_cell(MetricUnit unit, const MetricEstimate& estimate) {
+  if (estimate.is_one_sided()) return estimate_cell(unit, estimate);
+  ResultCell cell = estimate_cell(
+      unit,
+      {.runs = estimate.runs, .value = estimate.value, .of_successes = estimate.of_successes});
+  cell.caveat.clear();
+  return cell;
+}
+
+std::string estimate_words(MetricUnit unit, const MetricEstimate& estimate) {
+  const std::string value = metric_words(unit, estimate.value, 1 << fine_bits);
+  if (is_failed_latency(unit, estimate.value, 1 << fine_bits)) return value;
+  if (estimate.is_settled) return (estimate.limited_runs > 0 ? "at least " : "") + value;
+  return estimate.low ? "at least " + metric_words(unit, *estimate.low, 1 << fine_bits)
+                      : value + " so far";
 }
 
 void ResultTable::add_caveats_of_cells() {

@@ -52,7 +52,13 @@ ResultCell metric_cell(MetricUnit unit, std::optional<std::uint64_t> value);
 // "half_width"}. The last is the distance to the farther end. An end that is not known is null.
 // A latency that has failed reads "failed (ok: 12 ms)". Its "value" is null, and JSON adds "failed"
 // and "of_successes".
+// A lower limit reads ">=1.52 s", and has `low` without `high`. JSON adds "limited_runs", or
+// "settled": false.
 ResultCell estimate_cell(MetricUnit unit, const MetricEstimate& estimate);
+// The same for people only, without an interval but with the mark of a limit.
+ResultCell brief_estimate_cell(MetricUnit unit, const MetricEstimate& estimate);
+// For sentences: "1.52 s", or "at least 1.52 s".
+std::string estimate_words(MetricUnit unit, const MetricEstimate& estimate);
 // These three are for JSON only: an object, a list of objects, and any JSON text.
 ResultCell object_cell(const ResultRow& row);
 ResultCell list_cell(const std::vector<ResultRow>& rows);

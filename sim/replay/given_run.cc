@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "sim/base/escape.h"
+#include "sim/base/invocation.h"
 #include "sim/base/text.h"
 #include "sim/output/files/earlier.h"
-#include "sim/output/files/invocation.h"
 
 namespace ballast {
 

@@ -19,6 +19,7 @@ struct BusiestNode {
   NodeId node;                     // This is unset if the resource is unused or has no limit.
   std::uint64_t share = 0;         // The resource was busy for this many millionths of the time.
   std::string main_activity = {};  // This may be empty, or a text like "sending AppendEntries".
+  BALLAST_DESCRIBE(BusiestNode, node, share, main_activity);
 };
 
 // Has an entry for each Resource.

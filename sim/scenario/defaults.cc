@@ -23,30 +23,35 @@ bool await_servers(const Value& file, Scenario& s, Reader& r) {
 }  // namespace
 
 void derive_early_defaults(const Value& file, Scenario& s) {
+  const Value* workload = file.find("workload");
+  const auto lacks = [&](const char* key) { return s.workload && workload->find(key) == nullptr; };
+  s.open_keys = {.duration = file.find("duration") == nullptr,
+                 .transport = !s.network.transport,
+                 .retry_after = lacks("retry_after"),
+                 .final_reads = lacks("final_reads"),
+                 .write_once = lacks("write_once")};
   const auto uses_tcp = [](const NodeGroup& group) { return group.traits().uses_tcp; };
   if (!s.network.transport && (!s.hardware.empty() || std::ranges::any_of(s.groups, uses_tcp)))
     s.network.transport = Transport::tcp;
-  if (s.workload && file.find("duration") == nullptr)
+  if (s.workload && s.open_keys.duration)
     s.duration = std::max(s.duration, end_of_recording(*s.workload));
 }
 
 bool derive_late_defaults(const Value& file, Scenario& s, const Value* earlier_trial, Reader& r) {
   const Value* workload = file.find("workload");
-  if (s.workload && workload->find("retry_after") == nullptr && reaches_product_without_retries(s))
+  if (s.open_keys.retry_after && reaches_product_without_retries(s))
     s.workload->retry_after.reset();
   if (const std::string problem = apply_load(s); !problem.empty())
     return r.error(ErrorCode::conflict, workload->key_at, problem);
   if (!s.check.safety && !s.check.linearizable) s.check.linearizable = usual_linearizable(s);
-  if (s.workload && workload->find("final_reads") == nullptr &&
-      needs_for_metrics(s, MetricNeeds::final_reads))
-    turn_on_final_reads(s, /*may_write_once=*/workload->find("write_once") == nullptr);
+  if (needs_for_metrics(s, MetricNeeds::final_reads)) turn_on_final_reads(s);
   if (earlier_trial != nullptr) programs().recall_trial(s, *earlier_trial);
   return earlier_trial != nullptr || s.all_have(Ability::instant_start) ||
          await_servers(file, s, r);
 }
 
-void turn_on_final_reads(Scenario& s, bool may_write_once) {
-  if (s.client_count() == 0 || s.workload->final_reads) return;
+void turn_on_final_reads(Scenario& s) {
+  if (s.client_count() == 0 || !s.open_keys.final_reads || s.workload->final_reads) return;
   Workload& workload = *s.workload;
   const std::vector<const NodeGroup*> stores = s.serving_groups(s.workload_target());
   const auto serves_reads = [](const NodeGroup* each) {
@@ -56,8 +61,8 @@ void turn_on_final_reads(Scenario& s, bool may_write_once) {
       (s.has_pinned_clients() && !s.check.linearizable))
     return;
   workload.final_reads.emplace();
-  if (!may_write_once || workload.script || workload.keys > 1 || workload.operations.write == 0 ||
-      shows_overwritten_losses(s))
+  if (!s.open_keys.write_once || workload.script || workload.keys > 1 ||
+      workload.operations.write == 0 || shows_overwritten_losses(s))
     return;
   Workload fresh = workload;
   fresh.write_once = true;

@@ -112,10 +112,8 @@ void add_asked_metric(std::vector<Metric>& metrics, const Metric& metric) {
 }
 
 void ask_for_metrics(Scenario& scenario, std::span<const Metric> metrics) {
-  const bool had_final_reads_decided = needs_for_metrics(scenario, MetricNeeds::final_reads);
-  add_metrics(scenario.asked_metrics, metrics);
-  if (!had_final_reads_decided && needs_for_metrics(scenario, MetricNeeds::final_reads))
-    turn_on_final_reads(scenario, /*may_write_once=*/true);
+  for (const Metric& each : metrics) add_asked_metric(scenario.asked_metrics, each);
+  if (needs_for_metrics(scenario, MetricNeeds::final_reads)) turn_on_final_reads(scenario);
 }
 
 std::vector<Metric> metrics_for(const Scenario& scenario) {
@@ -181,6 +179,16 @@ bool Requirement::is_met_by(std::uint64_t value) const {
   if (is_failed_latency(metric.unit, value)) return false;
   const char found = value < bound ? '<' : value > bound ? '>' : '=';
   return sign().find(found) != std::string_view::npos;
+}
+
+// The answer of a bound changes only next to it.
+bool Requirement::implies(const Requirement& other) const {
+  for (const std::uint64_t near : {bound, other.bound}) {
+    for (const std::uint64_t value : {std::max<std::uint64_t>(near, 1) - 1, near, near + 1}) {
+      if (is_met_by(value) && !other.is_met_by(value)) return false;
+    }
+  }
+  return true;
 }
 
 BoundStatus Requirement::status_for(const MetricValue& observed) const {

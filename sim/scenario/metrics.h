@@ -127,6 +127,7 @@ struct Requirement {
   std::string_view sign() const;  // such as "<="
   Duration as_duration() const { return {static_cast<std::int64_t>(bound)}; }
   bool is_met_by(std::uint64_t value) const;
+  bool implies(const Requirement& other) const;
   // A bound is decided only if all values that the observation allows give the same answer. "At
   // least 2 s" misses "<1s" and meets ">1s", but leaves "<3s" undecided.
   BoundStatus status_for(const MetricValue& observed) const;

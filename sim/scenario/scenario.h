@@ -419,7 +419,8 @@ struct ScenarioFormat {
                  {.written = KeyWritten::always, .rank = 8}),
       format_key("duration", &ScenarioFormat::duration,
                  "How long the run lasts, in simulated time. If it is left out, a longer recording "
-                 "in the workload is played to its end.",
+                 "in the workload is played to its end, and commands that measure many runs let "
+                 "them grow until they show the steady state.",
                  {.written = KeyWritten::always, .rank = 5, .limits = {.min = 1}}),
       format_key("until", &ScenarioFormat::until,
                  "Cuts the run short at this time, as --until does. Such a run is accused of no "
@@ -473,8 +474,18 @@ struct ScenarioFormat {
       format_key("budget", &ScenarioFormat::budget, BudgetSpec::doc)};
 };
 
+// Says which keys the file leaves to Ballast, so that a command may still choose them.
+struct OpenKeys {
+  bool duration = false;
+  bool transport = false;
+  bool retry_after = false;
+  bool final_reads = false;
+  bool write_once = false;
+};
+
 // A validated file, with what the commands know about it.
 struct Scenario : ScenarioFormat, SweepState {
+  OpenKeys open_keys;
   // The metrics of --metrics and of `expect`.
   std::vector<Metric> asked_metrics;
   // These notes were found when the scenario was read; see notes_of().

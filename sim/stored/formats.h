@@ -8,7 +8,7 @@ namespace ballast {
 
 // Each number is the member "format" of a kind of file. A run and a sweep have it in summary.json,
 // and a trace in its first line. The entries of a corpus count as repros, and a curve, a
-// comparison and part.json as a sweep.
+// comparison, a frontier and part.json as a sweep.
 struct StoredFormats {
   std::uint64_t run = 0;
   std::uint64_t repro = 0;
@@ -18,7 +18,7 @@ struct StoredFormats {
   friend bool operator==(const StoredFormats&, const StoredFormats&) = default;
 };
 
-inline constexpr StoredFormats present_formats{.run = 5, .repro = 3, .trace = 8, .sweep = 6};
+inline constexpr StoredFormats present_formats{.run = 5, .repro = 3, .trace = 8, .sweep = 7};
 
 // This last line of a history keeps `ballast check` from passing a part for the whole.
 inline constexpr std::string_view cut_history_line =

@@ -61,5 +61,6 @@ std::vector<Migration> migrations_to_0_3();
 std::vector<Migration> migrations_to_0_4();
 std::vector<Migration> migrations_within_0_4();
 std::vector<Migration> migrations_to_ready_clients();
+std::vector<Migration> migrations_to_one_engine();
 
 }  // namespace ballast::stored

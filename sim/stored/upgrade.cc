@@ -26,7 +26,8 @@ const std::vector<FormatStep>& steps() {
       {{0, 3}, {.run = 3, .repro = 1, .trace = 6, .sweep = 3}, migrations_to_0_3()},
       {{0, 4}, {.run = 3, .repro = 1, .trace = 8, .sweep = 4}, migrations_to_0_4()},
       {{0, 4}, {.run = 4, .repro = 2, .trace = 8, .sweep = 5}, migrations_within_0_4()},
-      {{0, 4}, {.run = 5, .repro = 3, .trace = 8, .sweep = 6}, migrations_to_ready_clients()}};
+      {{0, 4}, {.run = 5, .repro = 3, .trace = 8, .sweep = 6}, migrations_to_ready_clients()},
+      {{0, 4}, {.run = 5, .repro = 3, .trace = 8, .sweep = 7}, migrations_to_one_engine()}};
   return all;
 }
 
@@ -92,9 +93,9 @@ Identity identify_summary(Value& summary) {
   if (summary.find("fingerprint") != nullptr)
     return with_format(Part::run_summary, &StoredFormats::run, summary);
   const auto has = [&](std::string_view key) { return summary.find(key) != nullptr; };
-  const Part part = has("lines")                                          ? Part::curve_summary
-                    : has("same_jobs") || has("choice") || !has("format") ? Part::comparison_summary
-                                                                          : Part::sweep_summary;
+  const Part part = has("lines")                                     ? Part::curve_summary
+                    : has("path") || has("choice") || !has("format") ? Part::comparison_summary
+                                                                     : Part::sweep_summary;
   if (has("format")) return with_format(part, &StoredFormats::sweep, summary);
   const auto is_text = [](const Value* each) { return each->is(Value::Kind::string); };
   const bool has_old_lists = !all_at(summary, "lines.*.points").empty() ||

@@ -1,7 +1,6 @@
 #include "sim/sweep/engine.h"
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -11,67 +10,12 @@
 #include <mutex>
 #include <utility>
 
-#include "sim/base/assert.h"
 #include "sim/base/cancellation.h"
-#include "sim/nemesis/random_faults.h"
 #include "sim/scenario/programs.h"
 #include "sim/trials/wall_clock.h"
 
 namespace ballast {
 namespace {
-
-// A finished row that waits for earlier ones. Its histograms have thousands of buckets, nearly all
-// of them empty, and make a row of Raft take about 50 KB. So it keeps only the used ones.
-class PendingRow {
- public:
-  explicit PendingRow(SweepRow row) : row_(std::move(row)) {
-    for (Histogram* each : histograms()) packed_.push_back(std::exchange(*each, {}).state());
-  }
-
-  const SweepRow& without_histograms() const { return row_; }
-
-  SweepRow unpack() && {
-    for (std::size_t i = 0; i < packed_.size(); ++i)
-      *histograms()[i] = Histogram::from(packed_[i]).value();
-    return std::move(row_);
-  }
-
- private:
-  std::vector<Histogram*> histograms() {
-    std::vector<Histogram*> all{&row_.metrics.requests.answered, &row_.failovers};
-    for (SelectedTotals& each : row_.metrics.selected) all.push_back(&each.requests.answered);
-    return all;
-  }
-
-  SweepRow row_;
-  std::vector<std::vector<std::uint64_t>> packed_;
-};
-
-bool judges_objectives(const std::string& check) {
-  const CheckInfo* info = find_check(check);
-  return info != nullptr && info->judges_objectives;
-}
-
-// Only the scenario's own faults can settle such a claim.
-bool is_objective(const ClaimTotal& claim) {
-  return claim.kind == ClaimKind::bound ||
-         (claim.kind == ClaimKind::check && judges_objectives(claim.name));
-}
-
-bool has_objectives(const SweepRow& row) {
-  return std::ranges::any_of(row.claims, is_objective) ||
-         std::ranges::any_of(row.undecided_checks, judges_objectives, &CheckTally::property);
-}
-
-bool needs_larger_budget(const RunOutcome& outcome, const BudgetSpec& given,
-                         const SweepCell& cell) {
-  const auto lacks = [&](const Note& reason) {
-    return reason.code == "consistency_undecided" ||
-           (reason.code == "event_budget_spent" && given.events < cell.larger_events) ||
-           (reason.code == "memory_budget_spent" && given.megabytes < cell.larger_megabytes);
-  };
-  return outcome.verdict == Verdict::inconclusive && std::ranges::any_of(outcome.reasons, lacks);
-}
 
 // The workers share the ownership of the engine, because an abandoned one outlives run_sweep().
 class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
@@ -88,7 +32,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
         next_run_(part.next_run),
         claimed_rows_(part.rows) {}
 
-  std::vector<SweepRow> run_all(WorkerPool& pool) {
+  std::vector<RunRow> run_all(WorkerPool& pool) {
     end_if_stop_condition_holds();  // An interrupt may have come after the last run.
     const std::uint64_t workers =
         std::clamp<std::uint64_t>(total_rows_ - part_.rows, 1, pool.jobs());
@@ -105,7 +49,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     has_returned_ = true;
     if (error_) std::rethrow_exception(error_);
     note_end();
-    return part_.complete ? std::vector<SweepRow>{} : uncounted_failures();
+    return part_.complete ? std::vector<RunRow>{} : uncounted_failures();
   }
 
  private:
@@ -126,11 +70,9 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     try {
       const CancelScope scope([this] { return abandons_runs_.load(); });
       for (std::uint64_t row_number = 0, run = 0; claim_run(row_number, run);)
-        store_in_order(row_number, PendingRow(execute_run(run)));
-    } catch (const Cancelled&) {
-      set_replay_command(nullptr);
+        store_in_order(row_number, execute_run(run));
+    } catch (const Cancelled&) {  // NOLINT(bugprone-empty-catch): the run is abandoned.
     } catch (...) {
-      set_replay_command(nullptr);
       stop_with_error(std::current_exception());
     }
     const std::scoped_lock lock(mutex_);
@@ -193,79 +135,34 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     return options_.deadline && wall_milliseconds() >= *options_.deadline;
   }
 
-  // A run that spends a budget is made once more, with a larger one.
-  SweepRow judge_run(std::uint64_t run, RunVariant variant) const {
-    const std::uint64_t cell = runs_.cell(run);
-    const SweepCell& planned = loaded_.plan.cells[static_cast<std::size_t>(cell)];
-    const std::string replay_command = run_command(planned, runs_.seed(run), variant);
-    set_replay_command(replay_command.c_str());
-    const Scenario scenario = loaded_.scenario(cell, runs_.seed(run), variant);
-    RunDemands demands = demands_of(scenario);
-    demands.limits_search = !variant.has_larger_budget;
-    const auto row_of = [&](const RunOutcome& outcome) {
-      return sweep_row(loaded_.plan, run, cell, scenario, outcome,
-                       loaded_.has_random_faults(cell) && !variant.is_as_written, variant);
-    };
-    const RunOutcome outcome = ballast::run(scenario, demands);
-    if (!variant.has_larger_budget && needs_larger_budget(outcome, scenario.budget, planned))
-      return judge_run(run, {variant.is_as_written, /*has_larger_budget=*/true});
-    SweepRow row = row_of(outcome);
-    if (runs_.is_repeated(run) && !variant.is_as_written) {
-      row.repeated = true;
-      row.diverged = row_of(ballast::run(scenario, demands)).csv != row.csv;
-    }
-    set_replay_command(nullptr);
-    return row;
-  }
-
-  SweepRow execute_run(std::uint64_t run) const {
-    SweepRow row = judge_run(run, {});
-    const std::uint64_t cell = runs_.cell(run);
-    if (!loaded_.has_random_faults(cell)) return row;
-    if (has_objectives(row)) {
-      // A seed has one row. That is the run with random faults, unless only the other is violated.
-      SweepRow other = judge_run(run, {.is_as_written = true});
-      std::erase_if(row.undecided_checks,
-                    [](const CheckTally& each) { return judges_objectives(each.property); });
-      if (other.verdict == Verdict::violated && row.verdict != Verdict::violated)
-        std::swap(row, other);
-      std::erase_if(other.claims, std::not_fn(is_objective));
-      join_claims(row.claims, other.claims);
-    }
-    add_left_out_runs(cell, row);
-    return row;
-  }
-
-  // Only the baseline shows which of the profile's runs a scenario cannot have. The plan is made
-  // before any run, so these notes travel with the rows.
-  void add_left_out_runs(std::uint64_t cell, SweepRow& row) const {
-    const Scenario& scenario = loaded_.scenarios[cell];
-    const Profile& profile = *loaded_.profiles[cell];
-    const Baseline& baseline = loaded_.baseline_runs[cell].of(scenario, profile);
-    const auto add = [&](const char* what, NoteCode code, std::string_view why) {
-      if (!why.empty()) row.undecided_checks.push_back({what, 0, Note(code, std::string(why))});
-    };
-    add("keys that are written once", "no_fresh_keys", baseline.why_no_fresh_keys);
-    add("the profile's episodes", "no_episodes", why_no_episodes(scenario, profile, baseline));
+  SweepRun execute_run(std::uint64_t run) const {
+    const CellPlan& cell = loaded_.cell_of(run);
+    const RunQuestion question{loaded_.plan.metrics};
+    const RunPlace place{runs_.seed(run), run / loaded_.cells.size(), run};
+    JudgedRun judged = judge_seed(cell, question, place);
+    std::string csv = run_columns_line(loaded_.plan, judged);
+    const bool repeats = runs_.is_repeated(run);
+    const bool diverged =
+        repeats && csv != run_columns_line(loaded_.plan,
+                                           run_variant(cell, question, place, judged.row.variant));
+    return {std::move(judged.row), std::move(csv), repeats, diverged};
   }
 
   // Buffers the row, then stores all rows that are next in order.
-  void store_in_order(std::uint64_t row_number, PendingRow row) {
+  void store_in_order(std::uint64_t row_number, SweepRun run) {
     const std::scoped_lock lock(mutex_);
     if (has_returned_) return;
-    start_times_.erase(row.without_histograms().run);
+    start_times_.erase(run.row.run);
     // The sweep will end at this row at the latest, and all earlier runs are claimed.
-    if (row.without_histograms().verdict == Verdict::violated &&
-        ends_sweep(row.without_histograms().code))
-      stop_claiming_ = true;
-    pending_rows_.emplace(row_number, std::move(row));
+    if (run.row.verdict == Verdict::violated && ends_sweep(run.row.code)) stop_claiming_ = true;
+    pending_rows_.emplace(row_number, std::move(run));
     while (!has_met_stop_condition() && pending_rows_.contains(part_.rows)) {
-      const SweepRow ready = std::move(pending_rows_.extract(part_.rows).mapped()).unpack();
-      sink_.append(csv_prefix(part_.plan, ready.cell) + ready.csv);
+      const SweepRun ready = std::move(pending_rows_.extract(part_.rows).mapped());
+      sink_.append(csv_prefix(part_.plan, runs_.cell(ready.row.run)) + ready.csv);
       part_.totals.add(ready);
-      part_.next_run = ready.run + 1;
+      part_.next_run = ready.row.run + 1;
       ++part_.rows;
-      new_events_ += ready.events;
+      new_events_ += ready.row.totals.events;
       end_if_stop_condition_holds();
     }
     may_claim_.notify_all();
@@ -321,12 +218,12 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   }
 
   // Rescues new failures from the rows that were never stored.
-  std::vector<SweepRow> uncounted_failures() const {
-    std::vector<SweepRow> failures;
+  std::vector<RunRow> uncounted_failures() const {
+    std::vector<RunRow> failures;
     for (const auto& [row_number, pending] : pending_rows_) {
-      const SweepRow& row = pending.without_histograms();
+      const RunRow& row = pending.row;
       if (row.verdict == Verdict::violated && part_.totals.find(row.failure) == nullptr &&
-          std::ranges::count(failures, row.failure, &SweepRow::failure) == 0)
+          std::ranges::count(failures, row.failure, &RunRow::failure) == 0)
         failures.push_back(row);
     }
     return failures;
@@ -356,7 +253,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   // Once run_all() has returned, part_ and sink_ may be gone, so a late worker must drop its row.
   bool has_returned_ = false;
   // Finished rows wait here, under their row numbers, until all earlier rows are stored.
-  std::map<std::uint64_t, PendingRow> pending_rows_;
+  std::map<std::uint64_t, SweepRun> pending_rows_;
   // Maps each run under way to the wall_milliseconds() at which it began.
   std::map<std::uint64_t, std::uint64_t> start_times_;
   std::exception_ptr error_;
@@ -364,8 +261,8 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
 
 }  // namespace
 
-std::vector<SweepRow> run_sweep(const LoadedPlan& loaded, const EngineOptions& options,
-                                WorkerPool& pool, SweepPart& part, RowSink& sink) {
+std::vector<RunRow> run_sweep(const LoadedPlan& loaded, const EngineOptions& options,
+                              WorkerPool& pool, SweepPart& part, RowSink& sink) {
   if (part.complete) return {};
   part.ended = SweepEnd::running;
   return std::make_shared<SweepEngine>(loaded, options, part, sink)->run_all(pool);

@@ -52,7 +52,7 @@ struct EngineOptions {
 //
 // Once it is cancelled, the engine does not wait for a worker whose handler is slow to return. The
 // pool's destructor does, so the pool must not outlive `loaded`.
-std::vector<SweepRow> run_sweep(const LoadedPlan& loaded, const EngineOptions& options,
-                                WorkerPool& pool, SweepPart& part, RowSink& sink);
+std::vector<RunRow> run_sweep(const LoadedPlan& loaded, const EngineOptions& options,
+                              WorkerPool& pool, SweepPart& part, RowSink& sink);
 
 }  // namespace ballast

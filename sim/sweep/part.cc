@@ -23,8 +23,8 @@ bool is_folder_name(std::string_view text) {
 // builds from an untrusted part.json must not allow programs or choose where to write; see also
 // replay_arguments().
 bool only_changes_scenario(const std::vector<std::string>& words) {
-  constexpr std::array options{"--set",        "--until",   "--profile",
-                               "--recordings", "--program", "--metrics"};
+  constexpr std::array options{"--set",     "--until",   "--profile", "--recordings",
+                               "--program", "--metrics", "--require"};
   for (std::size_t i = 0; i < words.size(); i += 2) {
     if (std::count(options.begin(), options.end(), words[i]) == 0) return false;
   }
@@ -71,7 +71,7 @@ std::optional<SweepPart> read_part(const std::string& text, const std::string& n
   }
   if (part.plan.axis_names.size() != part.plan.axis_paths.size())
     return refuse("an axis has no name");
-  for (const SweepCell& cell : part.plan.cells) {
+  for (const CellSpec& cell : part.plan.cells) {
     if (cell.values.size() != part.plan.axis_paths.size()) return refuse("a cell misses values");
     if (!only_changes_scenario(cell.arguments)) return refuse("a cell has unknown arguments");
   }
@@ -124,7 +124,7 @@ std::string csv_header(const SweepPlan& plan) {
 
 std::string csv_prefix(const SweepPlan& plan, std::uint64_t cell) {
   if (plan.is_single_scenario()) return {};
-  const SweepCell& row_cell = plan.cells[static_cast<std::size_t>(cell)];
+  const CellSpec& row_cell = plan.cells[static_cast<std::size_t>(cell)];
   std::string text = csv_field(row_cell.file) + ",";
   for (const std::string& value : row_cell.values) text += csv_field(value) + ",";
   return text;

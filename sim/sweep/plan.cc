@@ -3,20 +3,18 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/base/escape.h"
 #include "sim/base/text.h"
 #include "sim/nemesis/random_faults.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/grid_table.h"
 #include "sim/run/work.h"
 #include "sim/scenario/notes.h"
-#include "sim/scenario/programs.h"
 #include "sim/scenario/stores.h"
+#include "sim/trials/settling.h"
 
 namespace ballast {
 namespace {
 
-// Returns SweepCell::decided_line. Only a user's own replicated store needs the advice. Built-in
+// Returns CellSpec::decided_line. Only a user's own replicated store needs the advice. Built-in
 // stores have checks of their own, and are recognised by their coverage goals.
 std::string decided_line_of(const Scenario& scenario) {
   for (const Store& store : stores_of(scenario)) {
@@ -67,110 +65,51 @@ void add_notes_on_commands(const Scenario& scenario, const Profile& profile,
   }
 }
 
-// The defaults are as much as a run should take of a machine that runs several.
-std::uint64_t larger_limit(std::uint64_t given, std::uint64_t usual) {
-  constexpr std::uint64_t factor = 10;
-  return given >= usual ? given : std::min(given * factor, usual);
-}
-
 }  // namespace
 
 bool SweepPlan::has_random_faults() const {
-  return std::ranges::any_of(cells, [](const SweepCell& cell) { return !cell.profile.empty(); });
+  return std::ranges::any_of(cells, [](const CellSpec& cell) { return !cell.profile.empty(); });
 }
 
-void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profile> profile) {
-  // The seed in the file must not affect the digest: a sweep uses its own seeds.
-  scenario.seed = seeds[0];
-  cell.name = scenario.name;
-  cell.notes = profile ? notes_of(scenario, *profile) : notes_of(scenario);
-  if (profile && scenario.check.heals(Heal::scheduled) && adds_liveness(*profile, scenario)) {
-    cell.notes.push_back(
-        {"liveness_heals_core",
-         "random faults need not end, so check.liveness heals a core in place of \"scheduled\"",
-         "check.liveness"});
+void LoadedPlan::add_cell(CellPlan cell) {
+  const Scenario& scenario = cell.scenario;
+  std::vector<Note>& notes = cell.spec.notes;
+  if (const std::optional<Profile>& profile = cell.profile) {
+    for (const std::optional<Note>& note :
+         {no_dense_runs(scenario, *profile), options_not_varied(scenario, *profile)}) {
+      if (note) notes.push_back(*note);
+    }
+    add_notes_on_commands(scenario, *profile, notes);
+    cell.spec.decided_line = decided_line_of(scenario);
+  } else if (const std::optional<Note> note = elections_only_note(scenario, demands_of(scenario))) {
+    notes.push_back(*note);
   }
-  if (profile && scenario.expect && !scenario.expect->bounds.empty()) {
-    cell.notes.push_back({"bounds_judged_as_written",
-                          "the figures are those under random faults; the bounds are judged in a "
-                          "second run of each seed, without them",
-                          "expect"});
-  }
-  if (const std::optional<Note> note = profile ? no_dense_runs(scenario, *profile) : std::nullopt)
-    cell.notes.push_back(*note);
-  if (const std::optional<Note> note =
-          profile ? options_not_varied(scenario, *profile) : std::nullopt)
-    cell.notes.push_back(*note);
-  if (const auto note = elections_only_note(scenario, demands_of(scenario)); note && !profile)
-    cell.notes.push_back(*note);
-  if (profile) add_notes_on_commands(scenario, *profile, cell.notes);
-  cell.has_own_faults = !scenario.faults.empty();
-  cell.larger_events = larger_limit(scenario.budget.events, BudgetSpec{}.events);
-  cell.larger_megabytes = larger_limit(scenario.budget.megabytes, BudgetSpec{}.megabytes);
-  if (profile) cell.decided_line = decided_line_of(scenario);
-  if (profile) cell.profile = to_json(*profile);
-  cell.digest = to_hex(digest(identity_of(scenario) + cell.profile));
-  if (scenario.expect) cell.expect = scenario.expect->verdict;
   add_metrics(plan.metrics, metrics_for(scenario));
   for (const Metric& each : scenario.asked_metrics) {
     if (std::ranges::count(plan.asked_metrics, each.name) == 0)
       plan.asked_metrics.push_back(each.name);
   }
-  plan.cells.push_back(std::move(cell));
-  scenarios.push_back(std::move(scenario));
-  profiles.push_back(std::move(profile));
-  baseline_runs.emplace_back();
+  plan.cells.push_back(cell.spec);
+  cells.push_back(std::move(cell));
 }
 
-Scenario LoadedPlan::scenario(std::uint64_t cell, std::uint64_t seed, RunVariant variant) const {
-  const auto index = static_cast<std::size_t>(cell);
-  Scenario scenario =
-      profiles[index] && !variant.is_as_written
-          ? with_random_faults(scenarios[index], *profiles[index], seed, baseline_runs[index])
-          : scenarios[index];
-  scenario.seed = seed;
-  if (variant.has_larger_budget) {
-    scenario.budget.events = plan.cells[index].larger_events;
-    scenario.budget.megabytes = plan.cells[index].larger_megabytes;
+void LoadedPlan::settle_cells(WorkerPool& pool) {
+  for (const std::span<CellPlan> sides : cells_by_file(cells)) settle(sides, seeds.size(), pool);
+  std::ranges::transform(cells, plan.cells.begin(), &CellPlan::spec);
+}
+
+std::vector<std::span<CellPlan>> cells_by_file(std::span<CellPlan> cells) {
+  std::vector<std::span<CellPlan>> files;
+  for (std::size_t first = 0, end = 0; first < cells.size(); first = end) {
+    while (end < cells.size() && cells[end].spec.file == cells[first].spec.file) ++end;
+    files.push_back(cells.subspan(first, end - first));
   }
-  return scenario;
+  return files;
 }
 
-std::string cell_label(const SweepPlan& plan, const SweepCell& cell) {
+std::string cell_label(const SweepPlan& plan, const CellSpec& cell) {
   return joined(
       {plan.labels_name_files() ? cell.file : "", grid_label(plan.axis_names, cell.values)}, " ");
-}
-
-std::string replay_arguments(const SweepCell& cell, const std::string& consent_flags) {
-  const bool has_typed_program = consent_flags.find(" --program ") != std::string::npos;
-  std::string text;
-  for (std::size_t i = 0; i + 1 < cell.arguments.size(); i += 2) {
-    if (cell.arguments[i] != "--program")
-      text += shell_arguments({&cell.arguments[i], 2});
-    else if (!has_typed_program)
-      text += " --program \"${PROGRAM:?}\"";
-  }
-  return text + consent_flags;
-}
-
-std::string run_command(const SweepCell& cell, std::uint64_t seed, RunVariant variant,
-                        const std::string& consent_flags) {
-  SweepCell varied;
-  for (std::size_t i = 0; i + 1 < cell.arguments.size(); i += 2) {
-    if (variant.is_as_written && cell.arguments[i] == "--profile") continue;
-    varied.arguments.insert(varied.arguments.end(), {cell.arguments[i], cell.arguments[i + 1]});
-  }
-  const auto enlarge = [&](std::string_view key, std::uint64_t limit) {
-    varied.arguments.insert(varied.arguments.end(),
-                            {"--set", formatted("budget.{}={}", key, std::to_string(limit))});
-  };
-  if (variant.has_larger_budget) {
-    enlarge("events", cell.larger_events);
-    enlarge("megabytes", cell.larger_megabytes);
-  }
-  const std::string file = cell.file.starts_with('-') ? "./" + cell.file : cell.file;
-  return own_command("run") + shell_quoted(file) + " --seed " + std::to_string(seed) +
-         replay_arguments(varied, consent_flags);
 }
 
 }  // namespace ballast

@@ -2,68 +2,16 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
-#include "sim/base/describe.h"
-#include "sim/base/note.h"
-#include "sim/nemesis/baseline_runs.h"
-#include "sim/nemesis/profile.h"
 #include "sim/output/record/trace_level.h"
-#include "sim/protocol/checking/meter.h"
-#include "sim/scenario/scenario.h"
+#include "sim/trials/cell_plan.h"
 #include "sim/trials/seeds.h"
+#include "sim/trials/worker_pool.h"
 
 namespace ballast {
-
-// Says how a run differs from the one that its cell and its seed stand for.
-struct RunVariant {
-  // The run has no random faults, because the scenario's bounds are meant for its own.
-  bool is_as_written = false;
-  bool has_larger_budget = false;  // A first attempt has spent the usual one.
-  BALLAST_DESCRIBE(RunVariant, is_as_written, has_larger_budget);
-};
-
-// A cell is one scenario file at one point of the grid. For example, two files with `--vary
-// network.loss=0,0.1,0.2` make six cells.
-struct SweepCell {
-  std::string file;
-  // The cell has one value for each of SweepPlan::axis_paths.
-  std::vector<std::string> values;
-  // The scenario gives itself this name.
-  std::string name;
-  // These options turn the file into this cell. They come in pairs: "--set", "loss=2%".
-  std::vector<std::string> arguments;
-  // The digest covers the resolved scenario and the profile.
-  std::string digest;
-  std::optional<Verdict> expect;
-  // The profile of random faults is kept as JSON. It is empty if the sweep adds no faults.
-  std::string profile;
-  // The notes warn of settings that may not do what the user expects.
-  std::vector<Note> notes = {};
-  // A user's replicated store could state its decisions with this line of code. The summary
-  // suggests the line if no run has stated any. It is empty if the advice does not apply.
-  std::string decided_line = {};
-  bool has_own_faults = false;
-  // A run that has spent its budget gets these limits; see BudgetSpec.
-  std::uint64_t larger_events = 0;
-  std::uint64_t larger_megabytes = 0;
-
-  static constexpr auto fields = Fields{field("file", &SweepCell::file).needed(),
-                                        field("values", &SweepCell::values).needed(),
-                                        field("name", &SweepCell::name).needed(),
-                                        field("arguments", &SweepCell::arguments).needed(),
-                                        field("digest", &SweepCell::digest).needed(),
-                                        field("expect", &SweepCell::expect).needed(),
-                                        field("profile", &SweepCell::profile).needed(),
-                                        field("notes", &SweepCell::notes),
-                                        field("decided_line", &SweepCell::decided_line),
-                                        field("has_own_faults", &SweepCell::has_own_faults),
-                                        field("larger_events", &SweepCell::larger_events),
-                                        field("larger_megabytes", &SweepCell::larger_megabytes)};
-  friend bool operator==(const SweepCell&, const SweepCell&) = default;
-};
 
 // All settings that affect the output of a sweep. Parts can be merged only if their plans are
 // equal.
@@ -76,7 +24,7 @@ struct SweepPlan {
   // Each axis of the grid varies one setting, such as "network.loss".
   std::vector<std::string> axis_paths;
   std::vector<std::string> axis_names;  // People read these in place of the paths.
-  std::vector<SweepCell> cells;
+  std::vector<CellSpec> cells;
   std::vector<Metric> metrics;
   // The user has named these metrics in --metrics or in `expect`, so tables always show them.
   std::vector<std::string> asked_metrics;
@@ -185,37 +133,22 @@ class RunNumbering {
 // A plan together with the scenarios that are needed to run it.
 struct LoadedPlan {
   SweepPlan plan;
-  // These three vectors have one element for each of plan.cells.
-  std::vector<Scenario> scenarios;
-  std::vector<std::optional<Profile>> profiles;
-  std::vector<BaselineRuns> baseline_runs;
+  std::vector<CellPlan> cells;  // Their specs are plan.cells.
   SeedList seeds;
 
-  // Adds a cell whose file, values and arguments are set, and derives its other members. REQUIRES
-  // that `seeds` is set.
-  void add_cell(SweepCell cell, Scenario scenario, std::optional<Profile> profile);
+  // Adds a described cell, with the notes that only a sweep has.
+  void add_cell(CellPlan cell);
+  // Chooses the duration of the cells that leave it open; see sim/trials/settling.h.
+  void settle_cells(WorkerPool& pool);
 
   RunNumbering runs() const { return {plan.cells.size(), seeds}; }
-  bool has_random_faults(std::uint64_t cell) const {
-    return profiles[static_cast<std::size_t>(cell)].has_value();
-  }
-  // Returns the scenario of one run, including its random faults.
-  Scenario scenario(std::uint64_t cell, std::uint64_t seed, RunVariant variant = {}) const;
+  const CellPlan& cell_of(std::uint64_t run) const { return cells[run % cells.size()]; }
 };
 
+// The cells of one file are the sides of a comparison, and those of different files are not.
+std::vector<std::span<CellPlan>> cells_by_file(std::span<CellPlan> cells);
+
 // Names a cell: "loss=5% count=3". The file comes first if SweepPlan::labels_name_files().
-std::string cell_label(const SweepPlan& plan, const SweepCell& cell);
-
-// Quotes the cell's arguments for a shell, each with a leading space. The value of --program is
-// replaced by the shell variable PROGRAM. That option allows a command to run, and the cell may
-// come from an untrusted part.json, so the user must supply the command.
-//
-// For the terminal, pass the consent_arguments() that the user has typed. They come last, and their
-// --program takes the place of the variable.
-std::string replay_arguments(const SweepCell& cell, const std::string& consent_flags = {});
-
-// Returns the command that repeats one run: "ballast run FILE --seed N", and replay_arguments().
-std::string run_command(const SweepCell& cell, std::uint64_t seed, RunVariant variant = {},
-                        const std::string& consent_flags = {});
+std::string cell_label(const SweepPlan& plan, const CellSpec& cell);
 
 }  // namespace ballast

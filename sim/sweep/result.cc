@@ -11,48 +11,6 @@
 namespace ballast {
 namespace {
 
-// Returns a claim that is met if there is no reason against it.
-SweepClaim demand(ClaimKind kind, std::string name, NoteCode code, const std::string& why_not,
-                  ClaimState otherwise = ClaimState::undecided) {
-  if (why_not.empty()) return {{kind, std::move(name), ClaimState::met}};
-  return {{kind, std::move(name), otherwise, Note(code, why_not)}};
-}
-
-// One run that has broken a claim, or has left it undecided, decides for the whole cell. The runs
-// that are left out must be fewer than those that have met it.
-SweepClaim claim_over_runs(const ClaimTotal& total) {
-  SweepClaim claim{{total.kind, total.name, ClaimState::met}};
-  const std::uint64_t left_out = total.exempt + total.starved;
-  const bool is_decisive = total.worst >= ClaimState::undecided;
-  if (!is_decisive && total.met > left_out) return claim;
-  claim.state = is_decisive ? total.worst : ClaimState::undecided;
-  claim.is_expected = total.is_expected;
-  claim.example = total.first_with_worst;
-  const ExampleRun first = claim.example.value_or(ExampleRun{});
-  std::string extent = formatted("{} in {}", claim.state, counted(total.runs_with_worst, "run"));
-  if (!is_decisive) {
-    extent = total.met == 0 ? "judged in no run"
-                            : formatted("judged in only {} of {}", with_commas(total.met),
-                                        counted(total.met + left_out, "run"));
-  }
-  claim.why =
-      Note(is_decisive ? NoteCode("claim_not_met") : NoteCode("claim_not_judged"),
-           formatted("{} is {}; seed {}{}: {}", claim.title(), extent, first.seed,
-                     first.variant.is_as_written ? " without random faults" : "", first.sentence))
-          .with("claim", claim.title())
-          .with("seed", first.seed)
-          .with("reason", first.code);
-  return claim;
-}
-
-// Different claims may have starved in different runs.
-std::string why_too_few_remain(const CellTotals& totals) {
-  if (totals.runs() == 0) return "no run was made";
-  if (2 * totals.starved < totals.runs()) return {};
-  return formatted("{} of {} are left out, but more than half must remain",
-                   with_commas(totals.starved), counted(totals.runs(), "run"));
-}
-
 // A run that is exempt from a claim has a verdict on the others only.
 std::uint64_t fully_judged_runs(const CellTotals& totals) {
   std::uint64_t exempt = 0;
@@ -60,37 +18,12 @@ std::uint64_t fully_judged_runs(const CellTotals& totals) {
   return totals.conclusive_runs() - std::min(exempt, totals.held);
 }
 
-bool is_violation(const Claim& claim) { return verdict_of(claim) == Verdict::violated; }
-
-// A bug need not show with every seed, nor in every cell. So one expected violation is enough for a
-// whole file, and its other runs need no verdict. With `wants_any`, every violation is expected.
-SweepClaim expect_violation(std::vector<SweepClaim>& claims, bool wants_any) {
-  const bool is_found = std::ranges::any_of(claims, [&](const Claim& each) {
-    return is_violation(each) && (wants_any || each.is_expected);
-  });
-  const bool is_refuted = wants_any && std::ranges::none_of(claims, &Claim::is_open);
-  for (Claim& each : claims) each.is_expected |= each.is_open() ? is_found : wants_any;
-  return demand(ClaimKind::expectation, "expect", "not_as_expected",
-                is_found ? "" : "no run has the violation that is expected",
-                is_refuted ? ClaimState::broken : ClaimState::undecided);
-}
-
-// Random faults may well remove the reason for which a scenario is inconclusive.
-SweepClaim expect_no_verdict(std::vector<SweepClaim>& claims, const SweepCell& cell,
-                             const CellTotals& totals) {
-  for (Claim& each : claims) each.is_expected |= each.is_open() && totals.runs() > 0;
-  const bool is_refuted = cell.profile.empty() && totals.held == totals.runs();
-  return demand(
-      ClaimKind::expectation, "expect", "not_as_expected",
-      is_refuted ? "every run has held, but the scenario expects to be inconclusive" : "");
-}
-
 }  // namespace
 
 SweepResult::SweepResult(const SweepPart& part) : part_(part), sum_(part.totals.sum()) {
   for (const CorpusCase& each : part.corpus)
     claims_.push_back({each.claim(), {}, {}, each.command()});
-  const std::vector<SweepCell>& cells = plan().cells;
+  const std::vector<CellSpec>& cells = plan().cells;
   // The cells of a file are adjacent.
   for (std::size_t first = 0, end = 0; first < cells.size(); first = end) {
     while (end < cells.size() && cells[end].file == cells[first].file) ++end;
@@ -99,29 +32,13 @@ SweepResult::SweepResult(const SweepPart& part) : part_(part), sum_(part.totals.
   add_demands_on_sweep();
 }
 
-std::vector<SweepClaim> SweepResult::claims_of_cell(std::size_t cell) const {
-  const SweepCell& planned = plan().cells[cell];
-  const CellTotals& totals = part_.totals.cells[cell];
-  std::vector<SweepClaim> claims;
-  for (const ClaimTotal& each : totals.claims) claims.push_back(claim_over_runs(each));
-  claims.push_back(
-      demand(ClaimKind::work, "most runs remain", "too_few_verdicts", why_too_few_remain(totals)));
-  if (!claims.back().passes()) claims.back().example = totals.first_starved;
-  if (planned.expect == Verdict::inconclusive && !plan().expect_violation)
-    claims.push_back(expect_no_verdict(claims, planned, totals));
-  for (SweepClaim& each : claims) {
-    each.cell = cell;
-    if (each.example)
-      each.command = run_command(planned, each.example->seed, each.example->variant);
-  }
-  return claims;
-}
-
 void SweepResult::add_file(std::size_t first_cell, std::size_t end_cell) {
-  std::vector<SweepClaim> claims;
+  std::vector<CellClaim> claims;
   bool expects_violation = plan().expect_violation;
   for (std::size_t cell = first_cell; cell < end_cell; ++cell) {
-    std::vector<SweepClaim> own = claims_of_cell(cell);
+    std::vector<CellClaim> own =
+        claims_of_cell(plan().cells[cell], totals().cells[cell], plan().expect_violation);
+    for (CellClaim& each : own) each.cell = cell;
     cell_verdicts_.push_back(verdict_of_all(own));
     std::ranges::move(own, std::back_inserter(claims));
     expects_violation |= plan().cells[cell].expect == Verdict::violated;

@@ -6,17 +6,9 @@
 #include <vector>
 
 #include "sim/sweep/part.h"
+#include "sim/trials/cell_claims.h"
 
 namespace ballast {
-
-// A claim of a sweep is met, broken or undecided. An entry of the corpus may also be idle.
-struct SweepClaim : Claim {
-  std::optional<std::size_t> cell = {};  // A claim on a whole file has that of its first cell.
-  std::optional<ExampleRun> example = {};
-  std::string command = {};  // This repeats the example, or the entry of the corpus.
-
-  bool passes() const { return exit_code_of(*this) == ExitCode::held; }
-};
 
 // A whole sweep, from one process or from merged parts. The SweepPart must outlive this object.
 class SweepResult {
@@ -30,7 +22,7 @@ class SweepResult {
   const CellTotals& sum() const { return sum_; }
 
   // The entries of the corpus come first, then the cells, and then the demands on the whole sweep.
-  const std::vector<SweepClaim>& claims() const { return claims_; }
+  const std::vector<CellClaim>& claims() const { return claims_; }
   // The verdict ignores what the scenarios expect, and the exit code does not.
   Verdict verdict() const { return verdict_of_all(claims_); }
   ExitCode exit_code() const { return exit_code_of_all(claims_); }
@@ -42,13 +34,12 @@ class SweepResult {
 
  private:
   void add_file(std::size_t first_cell, std::size_t end_cell);
-  std::vector<SweepClaim> claims_of_cell(std::size_t cell) const;
   void add_demands_on_sweep();
   std::string why_template_is_untested() const;
 
   const SweepPart& part_;
   CellTotals sum_;
-  std::vector<SweepClaim> claims_;
+  std::vector<CellClaim> claims_;
   std::vector<Verdict> cell_verdicts_;
 };
 

@@ -87,7 +87,12 @@ SeedList SeedList::fresh(std::uint64_t count) const {
   return parse(std::to_string(first) + ".." + std::to_string(first + count - 1));
 }
 
-SeedList SeedList::fresh_for_bounds() const { return fresh(std::min(3 * size(), max_size)); }
+SeedList SeedList::first(std::uint64_t count) const {
+  if (count > size_) return parse(text_ + "," + fresh(count - size_).text_);
+  SeedList some = *this;
+  some.size_ = count;
+  return some;
+}
 
 std::string SeedList::single_seed_hint() const {
   if (size_ != 1 || text_.find("..") != text_.npos || (*this)[0] < 2) return {};

@@ -30,9 +30,8 @@ class SeedList {
   // is room. A choice that these seeds have made can be confirmed there without bias. REQUIRES a
   // count from 1 to max_size.
   SeedList fresh(std::uint64_t count) const;
-  // Returns three fresh seeds for each of this list, to confirm that a bound holds in every run.
-  // The usual 20 seeds then give 60, which bound the probability of a miss below 5 %.
-  SeedList fresh_for_bounds() const;
+  // Returns the first `count` seeds of this list, followed by fresh ones if it has fewer.
+  SeedList first(std::uint64_t count) const;
   // For a single seed N, returns a hint on how to ask for N seeds; else an empty string.
   std::string single_seed_hint() const;
 

@@ -33,16 +33,20 @@ Scenario group_of(const std::string& algorithm, int count, Settings settings) {
 std::string config(const std::string& members) { return "nodes.server.config={" + members + "}"; }
 const std::string unbatched = R"("max_batch": 1, "max_in_flight": 1000)";
 
+RunRow run_at(const Scenario& scenario, OfferedLoad load, std::uint64_t seed, LoadPlan plan) {
+  return measure_load(scenario, load, plan, {}, {seed});
+}
+
 // In seconds, or for each second.
-double value_of(const LoadRun& run, std::string_view metric) {
-  REQUIRE_MESSAGE(run.trouble.empty(), run.trouble);
-  const auto value =
-      static_cast<double>(run.metrics.value(*find_metric(metric, {}).metric).number().value());
+double value_of(const RunRow& run, std::string_view metric) {
+  REQUIRE_MESSAGE(run.verdict == Verdict::held, trouble_of(run));
+  const auto value = static_cast<double>(
+      run.totals.metrics.requests.value(*find_metric(metric, {}).metric).number().value());
   return value / (metric == "throughput" || metric == "failed" ? 1e6 : 1e9);
 }
 
 double capacity_of(const Scenario& scenario, std::uint32_t clients = 200) {
-  return value_of(measure_load(scenario, {.clients = clients}, 1, {5'000}), "throughput");
+  return value_of(run_at(scenario, {.clients = clients}, 1, {5'000}), "throughput");
 }
 
 doctest::Approx within(double percent, double exact) {
@@ -53,9 +57,9 @@ doctest::Approx within(double percent, double exact) {
 void check_mean(const Scenario& scenario, std::uint64_t per_second, double exact) {
   std::vector<std::int64_t> means;
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    const LoadRun run = measure_load(scenario, {per_second * 1000}, seed, {10'000});
+    const RunRow run = run_at(scenario, {per_second * 1000}, seed, {10'000});
     means.push_back(static_cast<std::int64_t>(
-        run.metrics.value(*find_metric("mean", {}).metric).value << fine_bits));
+        run.totals.metrics.requests.value(*find_metric("mean", {}).metric).value << fine_bits));
   }
   const Estimate mean = estimate(means, {999, 1000});
   const double half = static_cast<double>(mean.half_width) / 1024e9;
@@ -200,15 +204,15 @@ TEST_CASE("the replies to a batch of b share one send: 1 / (c + (2 n - 1) c / b)
 
 TEST_CASE("a closed loop keeps Little's law, and each resource the utilisation law") {
   const Scenario raft = group_of("raft", 3, {config(unbatched), "network.latency=1ms"});
-  const double alone = value_of(measure_load(raft, {.clients = 1}, 1, {500}), "mean");
+  const double alone = value_of(run_at(raft, {.clients = 1}, 1, {500}), "mean");
   for (const std::uint32_t clients : {10u, 50u, 300u}) {
     CAPTURE(clients);
     // The answers come in waves, so the edges of a short window would show in its throughput.
-    const LoadRun run = measure_load(raft, {.clients = clients}, 1, {20'000});
+    const RunRow run = run_at(raft, {.clients = clients}, 1, {20'000});
     const double throughput = value_of(run, "throughput");
     CHECK(throughput * value_of(run, "mean") == within(1, clients));
     CHECK(throughput <= 1.01 * std::min(clients / alone, 1 / (6 * cost_c)));
-    CHECK(static_cast<double>(run.busiest_by_group[0].front().share) / 1e6 ==
+    CHECK(static_cast<double>(run.load.busiest[0].front().share) / 1e6 ==
           within(2, throughput * 6 * cost_c));
   }
 }
@@ -221,11 +225,11 @@ TEST_CASE("a run gives up only if the whole run would not keep up") {
     for (const double share : {0.5, 0.95, 1.05, 1.5}) {
       CAPTURE(share);
       const OfferedLoad load{static_cast<std::uint64_t>(1000 * share * capacity)};
-      const LoadRun whole = measure_load(scenario, load, 1, {2000});
-      const LoadRun search =
-          measure_load(scenario, load, 1, {.requests = 2000, .in_overload = InOverload::gives_up});
-      if (search.has_given_up) CHECK_FALSE(whole.keep_up());
-      if (share > 1.4) CHECK(search.invoked < whole.invoked / 2);
+      const RunRow whole = run_at(scenario, load, 1, {2000});
+      const RunRow search =
+          run_at(scenario, load, 1, {.requests = 2000, .in_overload = InOverload::gives_up});
+      if (search.load.has_given_up) CHECK_FALSE(counts_of(whole).keep_up());
+      if (share > 1.4) CHECK(counts_of(search).invoked < counts_of(whole).invoked / 2);
     }
   }
 }
@@ -235,9 +239,9 @@ TEST_CASE("at three times its capacity each algorithm keeps 80 % of its goodput"
           needs({"epaxos", "multi_paxos", "viewstamped_replication"})) {
   const auto check_overload = [](const Scenario& scenario) {
     const double capacity = capacity_of(scenario, 500);
-    const LoadRun run =
-        measure_load(scenario, {static_cast<std::uint64_t>(3'000 * capacity)}, 1, {30'000});
-    CHECK(run.refused > 0);
+    const RunRow run =
+        run_at(scenario, {static_cast<std::uint64_t>(3'000 * capacity)}, 1, {30'000});
+    CHECK(counts_of(run).refused > 0);
     CHECK(value_of(run, "throughput") >= 0.8 * capacity);
   };
   for (const char* algorithm : {"raft", "multi_paxos", "viewstamped_replication", "epaxos"}) {
@@ -262,8 +266,8 @@ TEST_CASE("slow servers keep 80 % of their goodput although the clients retry" *
     if (algorithm == "replica") slow.push_back(config(R"("scheme": "in_sync_replicas")"));
     const Scenario scenario = group_of(algorithm, 3, slow);
     const double capacity = capacity_of(scenario, 150);
-    const LoadRun run =
-        measure_load(scenario, {static_cast<std::uint64_t>(3'000 * capacity)}, 1, {30'000});
+    const RunRow run =
+        run_at(scenario, {static_cast<std::uint64_t>(3'000 * capacity)}, 1, {30'000});
     CHECK(value_of(run, "throughput") >= 0.8 * capacity);
   }
 }
@@ -272,8 +276,8 @@ TEST_CASE("sessions that ask again at once after a refusal cannot stop a server"
   const Scenario scenario = group_of(
       "raft", 1,
       {"workload.retry_after=null", "network.latency=20us", config(R"("max_pending": 50)")});
-  const LoadRun run = measure_load(scenario, {.clients = 300}, 1, {100'000});
-  CHECK(run.refused > run.ok);
+  const RunRow run = run_at(scenario, {.clients = 300}, 1, {100'000});
+  CHECK(counts_of(run).refused > counts_of(run).ok);
   CHECK(value_of(run, "throughput") >= 0.95 / (3 * cost_c));
 }
 
@@ -294,14 +298,14 @@ TEST_CASE("a new leader of Multi-Paxos takes over a full window in batches" *
       group_of("multi_paxos", 5,
                {"cpu.receive=100us", "cpu.send=100us", "network.latency=500us", "duration=4s",
                 "workload.start=500ms", R"(faults=[{"at": "1s", "crash": "leader"}])"});
-  const LoadRun run = measure_load(scenario, {8'000'000}, 1, {});
+  const RunRow run = run_at(scenario, {8'000'000}, 1, {});
   CHECK(value_of(run, "throughput") > 2'000);
 }
 
 TEST_CASE("a follower's report of a gap repairs a lost batch within a round trip" *
           needs({"replication"})) {
   const Scenario scenario = group_of("replica", 3, {"network.latency=500us", "network.loss=1%"});
-  CHECK(value_of(measure_load(scenario, {1'000'000}, 1, {5'000}), "p50") < 3e-3);
+  CHECK(value_of(run_at(scenario, {1'000'000}, 1, {5'000}), "p50") < 3e-3);
 }
 
 TEST_CASE("a client that does not retry leaves a deposed leader that refuses it") {
@@ -311,7 +315,7 @@ TEST_CASE("a client that does not retry leaves a deposed leader that refuses it"
         "raft", 3,
         {config(R"("max_pending": 4)"), "workload.retry_after=null", "workload.timeout=500ms",
          "duration=20s", R"(faults=[{"at": "1s", "partition": )" + std::string(cut) + "}]"});
-    const LoadRun run = measure_load(scenario, {120'000}, 1, {});
-    CHECK(run.failed * 20 < run.ok);
+    const RunRow run = run_at(scenario, {120'000}, 1, {});
+    CHECK(counts_of(run).failed * 20 < counts_of(run).ok);
   }
 }

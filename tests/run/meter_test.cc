@@ -72,14 +72,15 @@ TEST_CASE("meters: a sweep has a column for each metric, and skips runs without 
   loaded.seeds = SeedList::parse("1..2");
   CellTotals totals;
   for (const std::string millis : {"2", "5"}) {
-    const Scenario scenario = metered("echo", millis + "ms");
-    loaded.add_cell({}, scenario, {});
-    const SweepRow row = sweep_row(loaded.plan, 0, 0, scenario, run(scenario), false);
-    CHECK(row.csv.ends_with("," + millis + "000000,0,\n"));
-    totals.add(row);
+    CellPlan cell{{}, metered("echo", millis + "ms")};
+    cell.describe();
+    loaded.add_cell(cell);
+    const JudgedRun judged = judge_seed(cell, {loaded.plan.metrics}, {1});
+    CHECK(run_columns_line(loaded.plan, judged).ends_with("," + millis + "000000,0,,\n"));
+    totals.add(judged.row.totals);
   }
   CHECK(csv_header(loaded.plan)
-            .ends_with(",test_messages,test_delay_ns,test_paused_ns,test_boots\n"));
+            .ends_with(",test_messages,test_delay_ns,test_paused_ns,test_boots,lower_limits\n"));
   CellTotals merged;
   merged.add(totals);
   const auto text = [&](const MetricInfo& info) {
@@ -94,9 +95,12 @@ TEST_CASE("meters: a sweep has a column for each metric, and skips runs without 
 TEST_CASE("meters: a comparison pairs the variants that have a metric" * needs({"paxos"})) {
   SeedList seeds = SeedList::parse("1..7");
   WorkerPool pool(1);
+  Trials trials(pool);
+  std::vector<CellPlan> cells{
+      {{}, metered("paxos", "1ms")}, {{}, metered("echo", "2ms")}, {{}, metered("echo", "5ms")}};
+  for (CellPlan& each : cells) each.describe();
   const PairedComparison result =
-      compare_variants({metered("paxos", "1ms"), metered("echo", "2ms"), metered("echo", "5ms")},
-                       metrics_for(metered("echo", "2ms")), seeds, {95, 100}, pool);
+      compare_variants(cells, metrics_for(metered("echo", "2ms")), seeds, {95, 100}, trials);
   REQUIRE(result.of(delay.name).differences.size() == 1);
   const Difference& pair = result.of(delay.name).differences.front();
   CHECK((pair.a == 1 && pair.b == 2 && pair.is_significant));

@@ -27,10 +27,9 @@ SweepPart empty_part() {
   return part;
 }
 
-SweepRow row_of(std::uint64_t run) {
-  SweepRow row;
+SweepRun run_of(std::uint64_t run) {
+  RunRow row;
   row.run = run;
-  row.cell = run % cells;
   row.seed = run / cells + 1;
   row.verdict = run % 5 == 2    ? Verdict::violated
                 : run % 11 == 3 ? Verdict::inconclusive
@@ -40,14 +39,19 @@ SweepRow row_of(std::uint64_t run) {
   row.failure =
       row.verdict == Verdict::violated ? failure_id({"raft", row.property, row.fault_kinds}) : "";
   row.sentence = "run " + std::to_string(run);
-  row.events = run * run;
-  row.ok_operations = run;
-  row.sim_ns = 1'000'000'000;
-  row.diverged = run == 77;
+  CellTotals& totals = row.totals;
+  ++(row.verdict == Verdict::held       ? totals.held
+     : row.verdict == Verdict::violated ? totals.violated
+                                        : totals.inconclusive);
+  if (row.verdict == Verdict::violated) totals.first_violated = row;
+  if (row.verdict == Verdict::inconclusive) totals.first_inconclusive = row;
+  totals.events = run * run;
+  totals.ok_operations = run;
+  totals.sim_ns = 1'000'000'000;
   for (std::uint64_t i = 0; i < run; ++i) {
-    row.metrics.requests.answered.record({static_cast<std::int64_t>(i * i * 1'000 + run)});
+    totals.metrics.requests.answered.record({static_cast<std::int64_t>(i * i * 1'000 + run)});
   }
-  return row;
+  return {.row = row, .diverged = run == 77};
 }
 
 }  // namespace
@@ -56,7 +60,7 @@ TEST_CASE("the sums of shards are the sums of one process") {
   SeedList seeds = SeedList::parse("1..40");
   const RunNumbering runs(cells, seeds);
   SweepPart whole = empty_part();
-  for (std::uint64_t run = 0; run < runs.size(); ++run) whole.totals.add(row_of(run));
+  for (std::uint64_t run = 0; run < runs.size(); ++run) whole.totals.add(run_of(run));
   for (const std::uint64_t count : {1U, 2U, 3U, 7U, 120U, 200U}) {
     CAPTURE(count);
     SweepPart merged = empty_part();
@@ -65,7 +69,7 @@ TEST_CASE("the sums of shards are the sums of one process") {
       SweepPart part = empty_part();
       part.shard = {index, count};
       for (std::uint64_t run = 0; run < runs.size(); ++run) {
-        if (runs.belongs(run, part.shard)) part.totals.add(row_of(run));
+        if (runs.belongs(run, part.shard)) part.totals.add(run_of(run));
       }
       part.rows = part.totals.sum().runs();
       CHECK(part.rows == runs.size(part.shard));
@@ -97,7 +101,7 @@ TEST_CASE("each shard has its share of each cell") {
 TEST_CASE("failures are grouped by id and counted") {
   SweepTotals totals;
   totals.cells.resize(cells);
-  for (std::uint64_t run = 0; run < 120; ++run) totals.add(row_of(run));
+  for (std::uint64_t run = 0; run < 120; ++run) totals.add(run_of(run));
   REQUIRE(totals.kinds.size() == 2);
   CHECK(totals.kinds[0].fault_kinds == "crash");
   CHECK(totals.kinds[0].first.run == 2);
@@ -121,7 +125,7 @@ TEST_CASE("an invalid part.json is refused") {
     CHECK_FALSE(read_part(text, "part", problems).has_value());
     CHECK_FALSE(problems.empty());
   };
-  refused("\"format\":6", "\"format\":5");
+  refused("\"format\":7", "\"format\":6");
   refused("\"index\":1", "\"index\":2");
   refused("\"1..40\"", "\"40..1\"");
   refused("[\"network.loss\"]", "[]");
@@ -160,9 +164,9 @@ TEST_CASE("a sweep has the verdict of its worst run, and is inconclusive with to
 
 TEST_CASE("the summary for a job page stays below GitHub's size limit") {
   SweepPart part = empty_part();
-  const SweepCell cell = part.plan.cells[0];
+  const CellSpec cell = part.plan.cells[0];
   part.plan.cells.assign(2'000, cell);
-  for (SweepCell& each : part.plan.cells) each.values = {std::string(200, '_')};
+  for (CellSpec& each : part.plan.cells) each.values = {std::string(200, '_')};
   part.totals.cells.assign(2'000, CellTotals{});
   CHECK(sweep_md(SweepResult(part)).size() < std::size_t{1} << 20);
 }

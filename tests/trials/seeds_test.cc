@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "sim/trials/measure.h"
 #include "tests/support/errors.h"
 
 using namespace ballast;
@@ -56,7 +57,7 @@ TEST_CASE("fresh seeds are none of the list, also at the end of their range") {
   for (const char* text : {"1..20", "7,3", "0..5,18446744073709551614"}) {
     CAPTURE(text);
     const SeedList seeds = SeedList::parse(text);
-    const SeedList fresh = seeds.fresh_for_bounds();
+    const SeedList fresh = Trials::fresh_seeds_for(seeds);
     CHECK(fresh.size() == 3 * seeds.size());
     for (std::uint64_t i = 0; i < seeds.size(); ++i)
       CHECK((seeds[i] < fresh[0] || seeds[i] > fresh[fresh.size() - 1]));

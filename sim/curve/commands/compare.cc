@@ -3,37 +3,30 @@
 #include "sim/curve/compare.h"
 
 #include <algorithm>
+#include <tuple>
 
-#include "sim/base/escape.h"
-#include "sim/base/parse.h"
-#include "sim/command/interrupt.h"
-#include "sim/command/load.h"
+#include "sim/base/text.h"
+#include "sim/command/cells.h"
 #include "sim/command/metric_options.h"
-#include "sim/command/pictures.h"
-#include "sim/command/present.h"
+#include "sim/command/study.h"
 #include "sim/curve/commands/commands.h"
 #include "sim/curve/commands/variants.h"
-#include "sim/curve/results/compare.h"
 #include "sim/curve/upgrades.h"
-#include "sim/output/files/invocation.h"
-#include "sim/output/files/manifest.h"
-#include "sim/output/files/results.h"
 #include "sim/output/files/statistics.h"
-#include "sim/output/page/page.h"
+#include "sim/output/grid_table.h"
 #include "sim/scenario/notes.h"
-#include "sim/stored/formats.h"
-#include "sim/trials/grid.h"
-#include "sim/trials/wall_clock.h"
+#include "sim/trials/settling.h"
 
 namespace ballast {
 namespace {
 
-bool have_same_faults(const std::vector<Scenario>& variants) {
-  return std::ranges::all_of(variants, [&](const Scenario& each) {
-    return each.length() == variants.front().length() &&
-           to_json(each.faults) == to_json(variants.front().faults);
-  });
-}
+struct ComparisonSetup {
+  VariantGrid grid;
+  std::vector<Metric> known = {};  // These are all metrics of the scenarios, also the asked ones.
+  std::vector<Metric> asked = {};
+  Ratio confidence = {95, 100};
+  SeedList seeds = {};
+};
 
 bool ends_in_warmup(const Scenario& scenario) {
   return scenario.workload && scenario.workload->jobs &&
@@ -41,35 +34,24 @@ bool ends_in_warmup(const Scenario& scenario) {
              scenario.workload->jobs->warmup_time();
 }
 
-Note note_on(const Metric& metric, const MetricValue& inexact) {
-  return Note(inexact.code,
-              formatted("in some runs, {} {}: {}", metric.name,
-                        inexact.is_observed() ? "is only a lower limit" : "was not observed",
-                        why_inexact(inexact)))
-      .with("metric", metric.name);
-}
-
 // Warns of what casts doubt on the figures. `totals` has an element for each scenario.
-void warn_of_scenarios(const VariantGrid& grid, const std::vector<const VariantTotals*>& totals,
+void warn_of_scenarios(const VariantGrid& grid, const std::vector<CellTotals>& totals,
                        Result& result) {
-  const std::vector<Scenario>& variants = grid.scenarios;
   const std::vector<std::string> labels = grid.labels();
   std::vector<LabelledNotes> notes;
-  for (std::size_t v = 0; v < variants.size(); ++v) {
-    std::vector<Note> own = notes_of(variants[v]);
-    if (totals[v]->with_idle_faults > 0)
+  for (std::size_t v = 0; v < labels.size(); ++v) {
+    const Scenario& scenario = grid.plans[v].scenario;
+    std::vector<Note> own = grid.plans[v].spec.notes;
+    if (totals[v].runs_with_idle_faults > 0)
       own.push_back(
           {"idle_faults", "a fault met no request, and so tested nothing that clients see"});
-    for (const Metric& metric : metrics_for(variants[v])) {
-      const auto inexact = totals[v]->inexact.find(metric.name);
-      if (inexact == totals[v]->inexact.end()) continue;
-      const std::vector<Metric>& asked = variants[v].asked_metrics;
-      if (index_of(asked, metric.name) < asked.size() ||
-          (metric.is_guardrail && inexact->second.is_observed()))
-        own.push_back(note_on(metric, inexact->second));
+    for (const auto& [metric, runs, first] : totals[v].inexact_metrics) {
+      own.push_back(Note(NoteCode::received(first.code),
+                         formatted("in some runs, {} is not exact: {}", metric, first.sentence))
+                        .with("metric", metric));
     }
-    if (ends_in_warmup(variants[v])) {
-      const ChosenJobModel& jobs = variants[v].workload->jobs;
+    if (ends_in_warmup(scenario)) {
+      const ChosenJobModel& jobs = scenario.workload->jobs;
       own.push_back(
           {"ends_in_warmup",
            formatted(
@@ -80,44 +62,54 @@ void warn_of_scenarios(const VariantGrid& grid, const std::vector<const VariantT
     notes.push_back({labels[v], own});
   }
   std::ranges::move(distinct_notes(notes), std::back_inserter(result.warnings));
-  std::vector<std::string> paths;
-  for (const GridAxis& axis : grid.axes) paths.push_back(axis.path);
-  if (const auto mixed = transport_warning(variants, labels, joined(paths)))
-    result.warnings.push_back(*mixed);
-  if (paths.front() == "file" && !have_same_faults(variants))
+  const auto differs = [&first = grid.plans.front().scenario](const CellPlan& each) {
+    return each.scenario.length() != first.length() ||
+           to_json(each.scenario.faults) != to_json(first.faults);
+  };
+  if (grid.axes.size() == 1 && grid.axes[0].path == "file" &&
+      std::ranges::any_of(grid.plans, differs))
     result.warnings.push_back(
         {"files_differ", "the files differ in their faults or their duration"});
 }
 
-// Warns of the first run that did not end as expected, and returns the worst exit code of the runs.
-// The variant is called `label` in the warning's data, and `name` in its sentence.
-ExitCode warn_of_runs(const std::string& label, const std::string& name, const SeedList& seeds,
-                      const VariantTotals& runs, Result& result) {
-  ExitCode code = ExitCode::held;
-  for (std::size_t s = 0; s < seeds.size(); ++s) {
-    const RunVerdict& end = runs.verdicts[s];
-    const ExitCode of_run = end.exit_code;
-    if (of_run == ExitCode::held) continue;
-    if (std::exchange(code, worse(code, of_run)) != ExitCode::held) continue;
-    const std::string why = end.why.empty() ? "the verdict is not the expected one" : end.why;
-    Note warning("unexpected_verdict", formatted("with {}, seed {}: {}", name, seeds[s], why));
-    warning.with("variant", label).with("seed", seeds[s]).with("verdict", end.verdict);
-    if (!end.reason_code.empty()) warning.with("reason", end.reason_code);
+// Returns the exit code of a variant's claims, and warns of the first that does not pass. The table
+// tells of missed bounds, and they count only for the variant that `is_answer`.
+ExitCode judge_variant(const VariantGrid& grid, std::size_t variant, const CellTotals& totals,
+                       bool is_answer, Result& result) {
+  const CellSpec& spec = grid.plans[variant].spec;
+  std::vector<CellClaim> claims = claims_of_cell(spec, totals);
+  if (spec.expect == Verdict::violated) claims.push_back(expect_violation(claims, false));
+  const ExitCode with_bounds = exit_code_of_all(claims);
+  std::erase_if(claims, [](const CellClaim& each) {
+    return each.passes() || exit_code_of(each) == ExitCode::too_slow;
+  });
+  if (!claims.empty() && totals.runs() > 0) {
+    const ExitCode worst = exit_code_of_all(claims);
+    const CellClaim& claim = *std::ranges::find(claims, worst, &exit_code_of);
+    const std::string label = grid.labels()[variant];
+    const std::string name =
+        grid.axes.size() == 1 ? value_in_sentence(grid.axes[0], variant) : label;
+    Note warning("unexpected_verdict", formatted("with {}: {}", name, claim.why->message));
+    warning.with("variant", label).with("verdict", verdict_of(claim));
+    if (claim.example)
+      warning.with("seed", claim.example->seed).with("reason", claim.example->code);
     result.warnings.push_back(std::move(warning));
   }
-  return code;
+  return is_answer ? with_bounds : exit_code_of_all(claims);
 }
 
 // Repeats a few seeds with ordered links. Order can only delay a message, so a variant that gains
 // from it suffers from reordering.
-void note_reordering(const std::vector<Scenario>& variants, const GridAxis& axis, WorkerPool& pool,
-                     Result& result) {
-  for (std::size_t v = 0; v < variants.size(); ++v) {
-    const std::optional<Scenario> ordered = without_reordering(variants[v]);
+void note_reordering(const VariantGrid& grid, Trials& trials, Result& result) {
+  for (std::size_t v = 0; v < grid.plans.size(); ++v) {
+    std::vector<CellPlan> sides(2, grid.plans[v]);
+    const std::optional<Scenario> ordered = without_reordering(sides[0].scenario);
     if (!ordered) continue;
+    sides[1].scenario = *ordered;
+    sides[1].describe();
     const PairedComparison pair =
-        compare_variants({variants[v], *ordered}, parse_metrics("throughput,p50,p99", variants),
-                         SeedList::parse("1..3"), {95, 100}, pool);
+        compare_variants(sides, parse_metrics("throughput,p50,p99", {&*ordered, 1}),
+                         SeedList::parse("1..3"), {95, 100}, trials);
     for (const MetricComparison& each : pair.metrics) {
       const WideSigned before = each.values[0].value;
       const Difference gain =
@@ -127,7 +119,7 @@ void note_reordering(const std::vector<Scenario>& variants, const GridAxis& axis
       if (percent < 10) continue;
       result.notes.push_back(
           reordering_note(formatted("its {} is {} % better", each.metric.name, percent))
-              .labelled(axis.values[v]));
+              .labelled(grid.axes[0].values[v]));
       break;
     }
   }
@@ -152,18 +144,9 @@ std::string agreement(const GridAxis& axis, const PairedComparison& compared) {
   return joined(sentences, " ");
 }
 
-// What both kinds of comparison need to run.
-struct ComparisonSetup {
-  VariantGrid grid;
-  std::vector<Metric> known;  // These are all metrics of the scenarios, and those that were asked.
-  std::vector<Metric> asked;
-  Ratio confidence;
-};
-
 // Returns the seeds of --seeds, or else at least `usual` ones, and as many as a winner needs.
 SeedList seeds_for(const Arguments& arguments, std::uint64_t usual, const ComparisonSetup& setup) {
-  const std::uint64_t needed =
-      seeds_needed(setup.grid.scenarios.size(), for_all(setup.confidence, 2));
+  const std::uint64_t needed = seeds_needed(setup.grid.plans.size(), for_all(setup.confidence, 2));
   SeedList seeds = seeds_of(arguments, formatted("1..{}", std::max(usual, needed)));
   if (seeds.size() < 2) {
     throw UsageError{ErrorCode::wrong_value,
@@ -172,153 +155,121 @@ SeedList seeds_for(const Arguments& arguments, std::uint64_t usual, const Compar
   return seeds;
 }
 
-void describe_method(const ComparisonSetup& setup, const SeedList& seeds, bool without_warmup,
-                     Result& result) {
-  result.title = setup.grid.scenarios.front().name;
-  result.method =
-      formatted("seeds {}, {} intervals{}", seeds.text(), percent_text(setup.confidence),
-                without_warmup ? ", without the warm-up" : "");
-  result.data.push_back({"seeds", seeds.text()});
+void describe_method(const ComparisonSetup& setup, bool without_warmup, Result& result) {
+  const CellSpec& first = setup.grid.plans.front().spec;
+  const auto has_same_span = [&](const CellPlan& each) { return each.spec.length == first.length; };
+  result.title = first.name;
+  result.method = formatted("seeds {}, {} intervals of {}{}", setup.seeds.text(),
+                            percent_text(setup.confidence),
+                            std::ranges::all_of(setup.grid.plans, has_same_span) ? span_text(first)
+                            : first.warmup ? "the steady state"
+                                           : "the whole runs",
+                            without_warmup ? ", without the warm-up" : "");
+  result.data.push_back({"seeds", setup.seeds.text()});
+  std::vector<ResultRow>& values = result.tables.front().rows;
+  for (std::size_t v = 0; v < values.size(); ++v)
+    std::ranges::move(span_columns(setup.grid.plans[v].spec), std::back_inserter(values[v]));
 }
 
-// Compares the values of one axis in all metrics. `has_real` says that each is a model followed by
-// its real product.
-ExitCode compare_values(const ComparisonSetup& setup, const SeedList& seeds, bool has_real,
-                        WorkerPool& pool, Result& result) {
-  const std::vector<Scenario>& variants = setup.grid.scenarios;
-  const GridAxis& axis = setup.grid.axes.front();
+// Compares the values of one axis in all metrics.
+ExitCode compare_values(const ComparisonSetup& setup, Trials& trials, Result& result) {
+  const VariantGrid& grid = setup.grid;
   const PairedComparison compared =
-      compare_variants(variants, setup.known, seeds, setup.confidence, pool);
-  result = comparison_result(axis, compared, setup.asked);
-  if (has_real) {
-    result.headline = agreement(axis, compared);
-    std::erase_if(result.warnings,
-                  [](const Note& each) { return each.code == "winner_has_drawback"; });
-  }
-  describe_method(setup, seeds, compared.without_warmup, result);
-  note_reordering(variants, axis, pool, result);
-  std::vector<const VariantTotals*> totals;
-  for (const VariantTotals& each : compared.variants) totals.push_back(&each);
-  warn_of_scenarios(setup.grid, totals, result);
+      compare_variants(grid.plans, setup.known, setup.seeds, setup.confidence, trials);
+  std::size_t best = 0;
+  std::tie(result, best) = comparison_result(grid.axes.front(), compared, setup.asked);
+  if (grid.has_real) result.headline = agreement(grid.axes.front(), compared);
+  describe_method(setup, compared.without_warmup, result);
+  note_reordering(grid, trials, result);
+  warn_of_scenarios(grid, compared.variants, result);
   ExitCode code = ExitCode::held;
-  for (std::size_t v = 0; v < variants.size(); ++v)
-    code = worse(
-        code, warn_of_runs(axis.values[v], value_in_sentence(axis, v), seeds, *totals[v], result));
+  for (std::size_t v = 0; v < grid.plans.size(); ++v)
+    code = worse(code, judge_variant(grid, v, compared.variants[v], v == best, result));
   return code;
 }
 
-// Adds the bounds of --require to those that the scenarios expect.
-ChoiceQuestion read_question(const Arguments& arguments, ComparisonSetup& setup) {
-  ChoiceQuestion question{.metrics = setup.asked, .confidence = setup.confidence};
+ChoiceQuestion question_of(const ComparisonSetup& setup, Ratio may_miss) {
+  ChoiceQuestion question{setup.asked, 0, may_miss, setup.confidence};
   if (question.metrics.empty()) question.metrics = {p99_metric.metric()};
-  const std::vector<Requirement> required =
-      parse_requirements("--require", arguments.all("--require"), setup.grid.scenarios);
-  for (Scenario& scenario : setup.grid.scenarios) {
-    if (!scenario.expect && required.empty()) continue;
-    if (!scenario.expect) scenario.expect = ExpectSpec{};
-    std::vector<Requirement>& bounds = scenario.expect->bounds;
-    bounds.insert(bounds.end(), required.begin(), required.end());
-    for (const Requirement& each : bounds) {
-      add_metrics(question.metrics, {&each.metric, 1});
-      ask_for_metrics(scenario, {&each.metric, 1});
-    }
+  for (const CellPlan& plan : setup.grid.plans) {
+    if (!plan.scenario.expect) continue;
+    for (const Requirement& each : plan.scenario.expect->bounds)
+      add_asked_metric(question.metrics, each.metric);
   }
   question.named_count = question.metrics.size();
   add_metrics(question.metrics, std::array{failed_metric.metric()});
   for (const Metric& each : setup.known) {
     if (each.is_guardrail) add_metrics(question.metrics, {&each, 1});
   }
-  if (!arguments.has("--may-miss")) return question;
-  const std::optional<Ratio> share = parse_ratio(arguments.text("--may-miss")).value;
-  if (!share || share->numerator >= share->denominator)
-    reject_value("--may-miss", arguments.text("--may-miss"), "a share below 100%, such as 5%");
-  question.may_miss = *share;
   return question;
 }
 
-// A grid is expected to have bad cells. So the exit code reports a violation in any cell, but
-// inconclusive runs only if there is no choice, and the closest setting has no other misses.
+// A grid is expected to have bad cells. So the exit code reports a violation in any cell, and the
+// other claims only of the closest setting, if there is no choice.
 ExitCode choose_setting(const ComparisonSetup& setup, const ChoiceQuestion& question,
-                        const SeedList& seeds, WorkerPool& pool, Result& result) {
-  const std::vector<Scenario>& variants = setup.grid.scenarios;
-  const Choice choice = choose(variants, question, seeds, pool);
+                        Trials& trials, Result& result) {
+  const Choice choice = choose(setup.grid.plans, question, setup.seeds, trials);
   result = choice_result(setup.grid, question, choice);
-  describe_method(setup, seeds, choice.settings.front().first.without_warmup, result);
-  std::vector<const VariantTotals*> totals;
-  for (const Choice::Setting& each : choice.settings) totals.push_back(&each.first.variants[0]);
+  describe_method(setup, choice.settings.front().first.without_warmup, result);
+  std::vector<CellTotals> totals;
+  for (const Choice::Setting& each : choice.settings) totals.push_back(each.first.variants[0]);
   warn_of_scenarios(setup.grid, totals, result);
-  ExitCode code = choice.chosen ? ExitCode::held : ExitCode::inconclusive;
-  if (choice.closest &&
-      choice.settings[*choice.closest].latest().variants[0].runs_missing_bound() > 0)
-    code = ExitCode::too_slow;
-  const std::vector<std::string> labels = setup.grid.labels();
-  for (std::size_t v = 0; v < variants.size(); ++v) {
-    const Choice::Setting& setting = choice.settings[v];
-    const VariantTotals& runs = setting.latest().variants[0];
-    if (!runs.is_violated() && v != choice.chosen && v != choice.closest) continue;
-    const std::vector<GridAxis>& axes = setup.grid.axes;
-    const std::string name = axes.size() == 1 ? value_in_sentence(axes.front(), v) : labels[v];
-    const ExitCode of_runs =
-        warn_of_runs(labels[v], name, setting.fresh ? choice.fresh_seeds : seeds, runs, result);
-    if (runs.is_violated()) code = worse(code, of_runs);
+  ExitCode code = choice.chosen || choice.closest ? ExitCode::held : ExitCode::inconclusive;
+  for (std::size_t v = 0; v < totals.size(); ++v) {
+    const CellTotals& runs = choice.settings[v].latest().variants[0];
+    if (runs.violated == 0 && v != choice.chosen && v != choice.closest) continue;
+    const ExitCode own = judge_variant(setup.grid, v, runs, v == choice.closest, result);
+    if (v != choice.chosen) code = worse(code, own);
   }
-  return code;
-}
-
-std::string default_directory(const VariantGrid& grid, const std::string& file) {
-  std::string name = "compare";
-  for (const GridAxis& axis : grid.axes) name += "-" + axis.path.substr(axis.path.rfind('.') + 1);
-  return in_results(stem_of(file) + "/" + folder_name(name));
+  return code == ExitCode::held && !choice.chosen ? ExitCode::inconclusive : code;
 }
 
 ExitCode execute_compare(const Arguments& arguments) {
-  const std::vector<std::string>& files = arguments.all("FILES");
-  const std::uint32_t jobs = jobs_of(arguments);
-  ComparisonSetup setup{load_variants(arguments), {}, {}, {95, 100}};
-  const std::vector<Scenario>& variants = setup.grid.scenarios;
-  setup.known = metrics_for_all(variants);
-  setup.asked = parse_metrics(arguments.text("--metrics"), variants);
-  add_metrics(setup.known, setup.asked);
-  for (Scenario& each : setup.grid.scenarios) ask_for_metrics(each, setup.asked);
-  if (variants.front().statistics) setup.confidence = variants.front().statistics->confidence;
-  const bool is_grid = setup.grid.axes.size() > 1;
-  std::optional<ChoiceQuestion> question;
-  if (is_grid || arguments.has("--require") || arguments.has("--may-miss"))
-    question = read_question(arguments, setup);
-  const SeedList seeds = seeds_for(arguments, question ? 20 : 10, setup);
-  const bool plot = arguments.has("--plot");
-  std::string out = arguments.text("--out");
-  if (plot && out.empty()) out = default_directory(setup.grid, files.front());
-  std::optional<ResultDirectory> directory;
-  if (!out.empty()) directory.emplace(out, files);
-
-  const std::uint64_t begun = wall_milliseconds();
-  catch_interrupts();
-  WorkerPool pool(jobs_or_default(jobs, variants));
-  Result result;
-  const bool has_real = !arguments.has("--vary") && variants.size() > files.size();
-  ExitCode code = question ? choose_setting(setup, *question, seeds, pool, result)
-                           : compare_values(setup, seeds, has_real, pool, result);
-  result.data.push_back({"format", present_formats.sweep});
-  if (directory) {
-    const std::string picture = is_grid ? "heat" : question ? "metrics" : "compare";
-    directory->write("summary.json", result_json(result));
-    directory->write("compare.csv", table_csv(result.tables.front()));
-    directory->write("report.html", result_page(result, formatted("plots/{}.svg", picture)));
-    directory->commit(manifest_json(arguments.command_line(), wall_milliseconds() - begun));
-    const std::string results = visible(directory->path());
-    result.next = {{"results", results}, {"page", results + "/report.html"}};
-    code = worse(code, add_picture(result, directory->path(), picture, plot));
+  ComparisonSetup setup{load_variants(arguments, GridAxis::max_cells)};
+  std::vector<CellPlan>& plans = setup.grid.plans;
+  if (setup.grid.axes.empty()) {
+    throw UsageError{ErrorCode::missing_argument,
+                     "give several files, or one file and --vary PATH=A,B,C"};
   }
-  return show_result(result, arguments, code);
+  std::vector<std::string> varied;
+  for (const GridAxis& axis : setup.grid.axes) {
+    varied.push_back(axis.path.substr(axis.path.rfind('.') + 1));
+    if (axis.values.size() > 1) continue;
+    throw UsageError{ErrorCode::wrong_value,
+                     formatted("--vary {}: got one value; expected two or more", axis.path)};
+  }
+  setup.asked = ask_of_cells(plans, arguments.text("--metrics"), arguments.all("--require"));
+  for (std::size_t v = 0; setup.grid.has_real && v < plans.size(); ++v) plans[v].describe();
+  if (!setup.grid.has_real) share_defaults(plans);
+  const std::vector<Scenario> scenarios = scenarios_of(plans);
+  setup.known = metrics_for_all(scenarios);
+  if (scenarios.front().statistics) setup.confidence = scenarios.front().statistics->confidence;
+  const bool is_grid = varied.size() > 1;
+  const bool chooses = is_grid || arguments.has("--require") || arguments.has("--may-miss");
+  const ChoiceQuestion question = question_of(setup, may_miss_of(arguments));
+  setup.seeds = seeds_for(arguments, chooses ? 20 : 10, setup);
+
+  Study study(arguments, scenarios,
+              {arguments.all("FILES"), "compare", joined(varied, "-"), arguments.has("--plot")});
+  try {
+    settle(plans, setup.seeds.size(), study.trials().pool());
+  } catch (const Cancelled&) {  // NOLINT(bugprone-empty-catch): the result then has no runs.
+  }
+  Result result;
+  const ExitCode code = chooses ? choose_setting(setup, question, study.trials(), result)
+                                : compare_values(setup, study.trials(), result);
+  return study.finish(result, code, result.tables.front(),
+                      is_grid   ? "heat"
+                      : chooses ? "metrics"
+                                : "compare",
+                      arguments.has("--plot"));
 }
 
 }  // namespace
 
 CommandSpec compare_spec() {
   return {
-      "compare",
-      "Say which file or setting is better, on the same requests",
+      "compare", "Say which file or setting is better, on the same requests",
       "Examples:\n"
       "  ballast compare scenarios/quick/balancing_equal.json --vary "
       "policy=random,round_robin,least_loaded\n"
@@ -331,33 +282,26 @@ CommandSpec compare_spec() {
       "Every value runs with every seed. A seed produces the same requests under each value\n"
       "(common random numbers), so differences are taken seed by seed. Values are written as for\n"
       "sweep --vary. The last part of a path is enough if it is unambiguous. The winner is\n"
-      "significantly better than each other value, and does not fail significantly more.\n"
+      "significantly better than each other value, and not worse in failures or outages.\n"
       "The list may go on with another PATH=. Each value still changes only its own setting.\n"
       "The configuration of a proxy is read as by the command import.\n\n"
       "With several --vary, or with --require, the command chooses a setting: of those that meet\n"
       "the bounds, the best by the first metric. It confirms the choice with three times as many\n"
       "fresh seeds, and reports those figures. The bounds of the scenario's expect count too. The\n"
       "exit code is 3 if no setting meets them.",
-      {files_option,
-       {"--vary", "PATH=A,B,C",
-        "A setting to vary in a single file, and its values; repeat it for a grid",
-        Occurs::any_number},
-       require_option,
-       {"--may-miss", "SHARE", "The share of a setting's runs that may miss; default 0%"},
-       {"--seeds", "A..B",
-        "Two or more seeds; default 1..10, 1..20 to choose, or what a winner needs"},
-       {"--metrics", "A,B,C",
-        "Show only these metrics, and decide by the first; default all, and p99"},
-       {"--plot", "", "Draw the metrics with their intervals, or a heat map of a grid"},
-       {"--out", "DIR", "Save the comparison here; with --plot, default a folder in results/"},
-       set_option,
-       until_option,
-       recordings_option,
-       program_option,
-       allow_programs_option,
-       jobs_option,
-       color_option,
-       json_option},
+      with_study_options(
+          {files_option,
+           {"--vary", "PATH=A,B,C",
+            "A setting to vary in a single file, and its values; repeat it for a grid",
+            Occurs::any_number},
+           require_option,
+           may_miss_option,
+           {"--seeds", "A..B",
+            "Two or more seeds; default 1..10, 1..20 to choose, or what a winner needs"},
+           {"--metrics", "A,B,C",
+            "Show only these metrics, and decide by the first; default all, and p99"},
+           {"--plot", "", "Draw the metrics with their intervals, or a heat map of a grid"},
+           profile_option}),
       execute_compare};
 }
 

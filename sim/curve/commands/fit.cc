@@ -244,6 +244,7 @@ class Fit {
       std::size_t set;
       const MeasuredPoint* point;
       std::optional<Scenario> scenario;  // nothing if the parameters make it invalid
+      std::vector<Metric> metrics = {};  // one for each measurement
     };
     std::vector<Task> tasks;
     for (std::size_t set = 0; set < sets.size(); ++set) {
@@ -252,28 +253,29 @@ class Fit {
         ScenarioOptions changed = with_values(sets[set]);
         changed.varied = point.settings;
         tasks.push_back({set, &point, load(changed).scenario});
-        for (const MeasuredValue& each : point.measurements) {
-          if (std::optional<Scenario>& scenario = tasks.back().scenario)
-            ask_for_metrics(*scenario, {&each.metric, 1});
-        }
+        Task& task = tasks.back();
+        for (const MeasuredValue& each : point.measurements) task.metrics.push_back(each.metric);
+        if (task.scenario) ask_for_metrics(*task.scenario, task.metrics);
       }
     }
     const std::size_t seeds = seeds_.size();
-    std::vector<LoadRun> runs(tasks.size() * seeds);
+    std::vector<RunRow> runs(tasks.size() * seeds);
     pool_->run_all(runs.size(), [&](std::size_t i) {
       const Task& task = tasks[i / seeds];
       if (!task.scenario) return;
-      runs[i] = measure_load(*task.scenario, task.point->load, seeds_[i % seeds],
-                             {.requests = requests_, .checks = with_predicted});
+      runs[i] = measure_load(*task.scenario, task.point->load,
+                             {.requests = requests_, .checks = with_predicted}, task.metrics,
+                             {seeds_[i % seeds]});
       counter_.count();
     });
     std::vector<std::vector<double>> values(sets.size());
     for (std::size_t t = 0; t < tasks.size(); ++t) {
-      const std::span<const LoadRun> own(runs.data() + t * seeds, seeds);
+      const std::span<const RunRow> own(runs.data() + t * seeds, seeds);
       if (with_predicted) note_trouble(*tasks[t].point, own);
-      for (const MeasuredValue& each : tasks[t].point->measurements) {
-        const auto has_failed = [&](const LoadRun& run) {
-          return is_failed_latency(each.metric.unit, run.metrics.value(each.metric).value);
+      for (std::size_t k = 0; k < tasks[t].metrics.size(); ++k) {
+        const MeasuredValue& each = tasks[t].point->measurements[k];
+        const auto has_failed = [&](const RunRow& run) {
+          return is_failed_latency(each.metric.unit, run.value(tasks[t].metrics, k).value);
         };
         if (std::ranges::any_of(own, has_failed)) {
           values[tasks[t].set].push_back(failed_value(*tasks[t].point, each, with_predicted));
@@ -281,13 +283,13 @@ class Fit {
         }
         double sum = 0;
         double count = 0;
-        for (const LoadRun& run : own) {
-          const std::optional<std::uint64_t> value = run.metrics.value(each.metric).number();
+        for (const RunRow& run : own) {
+          const std::optional<std::uint64_t> value = run.value(tasks[t].metrics, k).number();
           sum += static_cast<double>(value.value_or(0));
           count += value.has_value();
         }
         values[tasks[t].set].push_back(sum / std::max(count, 1.0));
-        if (count > 0 || !with_predicted || own.front().ok == 0) continue;
+        if (count > 0 || !with_predicted || counts_of(own.front()).ok == 0) continue;
         trouble_.push_back({"metric_without_value",
                             formatted("{}: {} has no value in the simulation, and counts as 0",
                                       visible(tasks[t].point->label), each.metric.name)});
@@ -308,11 +310,12 @@ class Fit {
     return static_cast<double>(failed_latency);
   }
 
-  void note_trouble(const MeasuredPoint& point, std::span<const LoadRun> runs) {
-    const bool any_violated = std::ranges::any_of(runs, &LoadRun::violated);
-    for (const LoadRun& run : runs) {
-      if (run.keep_up() || run.violated != any_violated) continue;
-      if (run.ok > 0) {
+  void note_trouble(const MeasuredPoint& point, std::span<const RunRow> runs) {
+    const bool any_violated = std::ranges::count(runs, Verdict::violated, &RunRow::verdict) > 0;
+    for (const RunRow& run : runs) {
+      const bool violated = run.verdict == Verdict::violated;
+      if (counts_of(run).keep_up() || violated != any_violated) continue;
+      if (counts_of(run).ok > 0) {
         trouble_.push_back(
             {"overload",
              visible(point.label) +
@@ -321,10 +324,9 @@ class Fit {
       }
       const std::string text =
           formatted("{}: {}", visible(point.label),
-                    run.trouble.empty() ? "no request succeeded" : run.trouble);
-      trouble_.push_back(run.violated ? Note("run_violated", text)
-                                      : Note("run_inconclusive", text));
-      code_ = worse(code_, run.violated ? ExitCode::violated : ExitCode::inconclusive);
+                    run.sentence.empty() ? "no request succeeded" : trouble_of(run));
+      trouble_.push_back(violated ? Note("run_violated", text) : Note("run_inconclusive", text));
+      code_ = worse(code_, violated ? ExitCode::violated : ExitCode::inconclusive);
       return;
     }
   }

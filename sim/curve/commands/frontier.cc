@@ -2,17 +2,18 @@
 #include "sim/curve/frontier.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "sim/base/parse.h"
-#include "sim/base/rounded.h"
-#include "sim/command/interrupt.h"
+#include "sim/base/text.h"
+#include "sim/command/cells.h"
 #include "sim/command/load.h"
 #include "sim/command/metric_options.h"
-#include "sim/command/show_result.h"
+#include "sim/command/study.h"
 #include "sim/curve/commands/commands.h"
 #include "sim/curve/load_point.h"
-#include "sim/measure/metric.h"
-#include "sim/output/files/invocation.h"
+#include "sim/output/grid_table.h"
+#include "sim/trials/grid.h"
 #include "sim/trials/interval.h"
 
 namespace ballast {
@@ -43,17 +44,11 @@ struct Range {
 };
 
 std::optional<std::int64_t> parse_whole(std::string_view text) {
-  const bool negative = text.starts_with('-');
-  if (negative) text.remove_prefix(1);
-  constexpr std::uint64_t most = std::uint64_t{1} << 62;
-  std::uint64_t number = 0;
-  if (text.empty() || text.size() > 18) return std::nullopt;
-  for (const char c : text) {
-    if (c < '0' || c > '9') return std::nullopt;
-    number = number * 10 + static_cast<std::uint64_t>(c - '0');
-  }
-  if (number > most) return std::nullopt;
-  return negative ? -static_cast<std::int64_t>(number) : static_cast<std::int64_t>(number);
+  constexpr std::size_t max_digits = 18;  // The distance between two such numbers has 63 bits.
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  const bool is_valid = error == std::errc{} && end == text.end() && text.size() <= max_digits;
+  return is_valid ? std::optional(number) : std::nullopt;
 }
 
 std::optional<std::int64_t> in_unit(std::string_view text, RangeUnit unit) {
@@ -90,148 +85,210 @@ std::optional<Range> parse_range(const std::string& text) {
   return std::nullopt;
 }
 
-class VariedFile final : public FrontierAxis {
- public:
-  VariedFile(const ScenarioOptions& options, const Range& range)
-      : options_(options), range_(range) {}
-  Scenario scenario_at(std::int64_t value) const override {
-    return require_scenario(with_varied(options_, range_.path, range_.text(value)));
+// Counts the runs by the property or the bound that they have broken.
+std::map<std::string, std::uint64_t> broken_claims(const Frontier::Value& value) {
+  std::map<std::string, std::uint64_t> counts;
+  for (const RunRow* row : value.rows) {
+    if (row->verdict == Verdict::violated) ++counts[row->property];
   }
-
- private:
-  const ScenarioOptions& options_;
-  const Range& range_;
-};
-
-std::string probability_text(const FrontierProbe& probe) {
-  const Interval interval = failure_probability(probe.violated, probe.runs);
-  if (probe.violated == 0) return "< " + percent(interval.high, Bound::upper);
-  return percent(interval.low, Bound::lower) + " to " + percent(interval.high, Bound::upper);
+  for (const ClaimTotal& each : value.totals.claims) {
+    if (each.kind == ClaimKind::bound && each.worst == ClaimState::broken)
+      counts[each.name] += each.runs_with_worst;
+  }
+  return counts;
 }
 
-ResultTable probe_table(const Frontier& frontier, const Range& range,
-                        const std::vector<Metric>& metrics) {
-  ResultTable table{"values"};
-  for (const auto& [value, each] : frontier.probes) {
-    ResultRow properties;
-    std::vector<std::string> broken;
-    for (const auto& [property, count] : each.properties) {
-      properties.push_back({property, "", count});
-      broken.push_back(formatted("{} {}", property, with_commas(count)));
-    }
-    if (each.inconclusive > 0) broken.push_back(with_commas(each.inconclusive) + " inconclusive");
-    const Interval interval = failure_probability(each.violated, each.runs);
-    const Requests& requests = each.metrics.requests;
-    ResultRow row{
-        {"of", "value", range.text(value)},
-        {"runs", "runs", each.runs},
-        {"fresh_seeds", each.has_fresh_seeds},
-        {"violated", "broken", each.violated},
-        {"inconclusive", each.inconclusive},
-        {"properties", object_cell(properties)},
-        {"", "probability", probability_text(each)},
-        {"probability_low", number_cell(decimal(interval.low, Bound::lower))},
-        {"probability_high", number_cell(decimal(interval.high, Bound::upper))},
-        {"failed_share",
-         metrics.empty() || std::ranges::any_of(metrics, &Metric::is_share_of_failures) ? ""
-                                                                                        : "failed",
-         share_cell(requests.failed, requests.count())},
-        {"open_share", metrics.empty() ? "" : "open", share_cell(each.open, each.invoked)}};
-    for (std::size_t k = 0; k < metrics.size(); ++k) {
-      const MetricEstimate measured = each.metrics.estimate(metrics, k);
-      row.push_back({metrics[k].key(), metrics[k].name, estimate_cell(metrics[k].unit, measured)});
-      if (measured.runs == 0)
-        table.footnotes = {"a metric has no value in any run; check the duration and the warmup"};
-    }
-    row.push_back({"", "what broke", joined(broken)});
-    table.rows.push_back(std::move(row));
+// Only files have the last metric, which is `failed`, if nobody has asked for it.
+ResultRow value_row(const Frontier::Value& value, std::span<const Metric> metrics,
+                    std::size_t shown) {
+  const CellTotals& totals = value.totals;
+  ResultRow properties;
+  std::vector<std::string> broken;
+  for (const auto& [property, count] : broken_claims(value)) {
+    properties.push_back({property, count});
+    broken.push_back(formatted("{} {}", property, with_commas(count)));
   }
-  if (std::ranges::any_of(frontier.probes,
-                          [](const auto& each) { return each.second.has_fresh_seeds; })) {
+  if (totals.undecided_runs > 0) {
+    broken.push_back(with_commas(totals.undecided_runs) + " inconclusive");
+  } else if (value.standing == CellStanding::undecided) {
+    broken.emplace_back("undecided");
+  }
+  const Interval interval = failure_probability(value.broken_runs(), value.judged_runs());
+  const std::string at_most = percent(interval.high, Bound::upper);
+  const Requests& requests = totals.metrics.requests;
+  ResultRow row{
+      {"standing", name_of(value.standing)},
+      {"runs", "runs", totals.runs()},
+      {"fresh_seeds", value.is_confirmation},
+      {"violated", "broken", value.broken_runs()},
+      {"inconclusive", totals.undecided_runs},
+      {"properties", object_cell(properties)},
+      {"", "probability",
+       value.judged_runs() == 0   ? "-"
+       : value.broken_runs() == 0 ? "< " + at_most
+                                  : percent(interval.low, Bound::lower) + " to " + at_most},
+      {"probability_low", number_cell(decimal(interval.low, Bound::lower))},
+      {"probability_high", number_cell(decimal(interval.high, Bound::upper))},
+      {"failed_share", shown > 0 && shown < metrics.size() ? "failed" : "",
+       share_cell(requests.failed, requests.count())},
+      {"open_share", shown > 0 ? "open" : "",
+       share_cell(totals.open_operations, totals.invoked_operations)}};
+  for (std::size_t k = 0; k < metrics.size(); ++k) {
+    row.push_back({metrics[k].key(), k < shown ? metrics[k].name : "",
+                   estimate_cell(metrics[k].unit, totals.metrics.estimate(metrics, k))});
+  }
+  std::ranges::move(span_columns(value.spec), std::back_inserter(row));
+  row.push_back({"", "what broke", joined(broken)});
+  return row;
+}
+
+ResultTable value_table(const Frontier& frontier, const Range& range,
+                        const FrontierQuestion& question, std::size_t shown) {
+  ResultTable table{"values"};
+  for (const auto& [value, each] : frontier.values) {
+    ResultRow& row = table.rows.emplace_back(value_row(each, question.metrics, shown));
+    row.insert(row.begin(), {"of", "value", range.text(value)});
+    if (!each.is_confirmation || !table.footnotes.empty()) continue;
     table.footnotes.push_back(
         formatted("a value with {} runs held with the first seeds, and shows the fresh seeds {}",
-                  with_commas(frontier.fresh_seeds.size()), frontier.fresh_seeds.text()));
+                  with_commas(each.order.seeds.size()), each.order.seeds.text()));
   }
   table.add_caveats_of_cells();
   return table;
 }
 
-Result frontier_result(const Frontier& frontier, const Range& range, const ScenarioOptions& base) {
-  Result result{.data = {{"path", range.path}}};
-  for (const auto& [value, probe] : frontier.probes) {
-    if (probe.why_inconclusive && result.warnings.empty())
-      result.warnings.push_back(
-          probe.why_inconclusive->labelled("inconclusive at " + range.text(value)));
-  }
-  if (!frontier.bracket) {
-    result.headline =
-        frontier.probes.at(range.low).violated > 0
-            ? formatted("no frontier: both {} and {} break it", range.text(range.low),
-                        range.text(range.high))
-            : formatted("no frontier: {} does not break it either", range.text(range.high));
-    return result;
-  }
-  const auto& [holds, breaks] = *frontier.bracket;
-  const FrontierProbe& broken = frontier.probes.at(breaks);
-  const FrontierProbe& held = frontier.probes.at(holds);
-  result.headline = formatted("frontier: {} of {} broke at {}, and none of {} at {}",
-                              with_commas(broken.violated), counted(broken.runs, "run"),
-                              range.text(breaks), with_commas(held.runs), range.text(holds));
+void explain_frontier(const Frontier& frontier, const Range& range, const std::string& consent,
+                      Result& result) {
+  const Frontier::Value& broken = frontier.values.at(*frontier.breaks);
+  const std::string breaks = range.text(*frontier.breaks);
+  result.headline = formatted("frontier: {} of {} broke at {}", with_commas(broken.broken_runs()),
+                              counted(broken.judged_runs(), "run"), breaks);
+  result.data.push_back({"breaks_at", breaks});
+  const ExampleRun& first = broken.totals.first_violated ? *broken.totals.first_violated
+                                                         : *broken.totals.first_missed_bound;
+  result.next = {{"replay", run_command(broken.spec, first.seed, first.variant, consent)}};
+  if (!frontier.holds) return;
+  const Frontier::Value& held = frontier.values.at(*frontier.holds);
+  const std::string holds = range.text(*frontier.holds);
+  result.headline += formatted(", and {} of {} at {}",
+                               held.broken_runs() == 0 ? "none" : with_commas(held.broken_runs()),
+                               with_commas(held.judged_runs()), holds);
+  const Interval rest = failure_probability(held.broken_runs(), held.judged_runs());
   result.explanation.push_back(
       {"", formatted(
                "Up to {} of all runs may still break at {}. Leave a margin, or give more --seeds.",
-               percent(failure_probability(0, held.runs).high, Bound::upper), range.text(holds))});
-  result.data.push_back({"holds_at", range.text(holds)});
-  result.data.push_back({"breaks_at", range.text(breaks)});
+               percent(rest.high, Bound::upper), holds)});
+  result.data.push_back({"holds_at", holds});
   for (const std::int64_t value : frontier.holds_again) {
     result.warnings.push_back(
-        {"not_monotone", formatted("not monotone: holds again at {}, so {} values may break it too",
-                                   range.text(value), holds < breaks ? "smaller" : "larger")});
+        {"not_monotone",
+         formatted("not monotone: holds again at {}, so {} values may break it too",
+                   range.text(value), frontier.holds < frontier.breaks ? "smaller" : "larger")});
   }
-  const ScenarioOptions options = with_varied(base, range.path, range.text(breaks));
-  result.next = {
-      {"replay", formatted("{}{} --seed {}{}{}", own_command("run"), shell_quoted(options.file),
-                           broken.first_seed, scenario_arguments(options),
-                           options.allow_programs ? " --allow-programs" : "")}};
-  return result;
+}
+
+// A frontier is there to find broken values. So they count only if no value holds.
+ExitCode judge_frontier(const Frontier& frontier, const Range& range, Result& result) {
+  const Frontier::Value &lowest = frontier.values.at(range.low),
+                        &highest = frontier.values.at(range.high);
+  if (lowest.standing == CellStanding::breaks && highest.standing == CellStanding::breaks) {
+    result.headline = formatted("no frontier: both {} and {} break it", range.text(range.low),
+                                range.text(range.high));
+    const bool is_violated = lowest.totals.violated > 0 && highest.totals.violated > 0;
+    return is_violated ? ExitCode::violated : ExitCode::too_slow;
+  }
+  if (!frontier.undecided) {
+    if (!frontier.breaks)
+      result.headline =
+          formatted("no frontier: {} does not break it either", range.text(range.high));
+    return ExitCode::held;
+  }
+  const std::string value = range.text(*frontier.undecided);
+  const Frontier::Value& open = frontier.values.at(*frontier.undecided);
+  const std::vector<CellClaim> claims = claims_of_cell(open.spec, open.totals);
+  const CellClaim& claim = *std::ranges::find_if(claims, &Claim::is_open);
+  const Note why = claim.example
+                       ? Note(NoteCode::received(claim.example->code), claim.example->sentence)
+                       : *claim.why;
+  result.warnings.push_back(why.labelled("inconclusive at " + value));
+  result.data.push_back({"undecided_at", value});
+  result.headline += frontier.breaks ? formatted("; {} is undecided", value)
+                                     : formatted("no frontier is known: {} is undecided", value);
+  return ExitCode::inconclusive;
+}
+
+Range range_of(const Arguments& arguments) {
+  const std::optional<Range> range = parse_range(arguments.text("--vary"));
+  if (range) return *range;
+  reject_value(
+      "--vary", arguments.text("--vary"),
+      "PATH=LOW:HIGH with two durations, percentages, rates per second or whole numbers, such as "
+      "network.loss=0%:60%");
 }
 
 ExitCode execute_frontier(const Arguments& arguments) {
   const ScenarioOptions options = scenario_options(arguments, arguments.text("FILE"));
-  const SeedList seeds = seeds_of(arguments, "1..20");
-  std::optional<Range> range = parse_range(arguments.text("--vary"));
-  if (!range) {
-    reject_value(
-        "--vary", arguments.text("--vary"),
-        "PATH=LOW:HIGH with two durations, percentages, rates per second or whole numbers, such as "
-        "network.loss=0%:60%");
-  }
-  std::vector<std::string> paths;
-  const Scenario highest =
-      require_scenario(with_varied(options, range->path, range->text(range->high)), &paths);
-  range->path = paths.front();
+  Range range = range_of(arguments);
+  // The question replaces what the scenario expects.
+  const auto load_at = [&](std::int64_t value) {
+    std::vector<std::string> paths;
+    const ScenarioOptions varied = with_varied(options, range.path, range.text(value));
+    CellPlan cell = cell_of(varied, require_scenario(varied, &paths));
+    cell.scenario.expect.reset();
+    range.path = paths.front();
+    return cell;
+  };
+  const std::vector<CellPlan> ends{load_at(range.high), load_at(range.low)};
+  const Scenario& highest = ends.front().scenario;
   if (!highest.all_have(Ability::simulated_capacity) &&
-      (range->path.starts_with("workload.arrivals") || range->path == "workload.load"))
+      (range.path.starts_with("workload.arrivals") || range.path == "workload.load"))
     throw unsuitable_scenario(why_load_is_fixed(highest));
-  const VariedFile axis(options, *range);
-  const std::vector<Requirement> required =
-      parse_requirements("--require", arguments.all("--require"), {&highest, 1});
-  catch_interrupts();
-  WorkerPool pool(jobs_or_default(jobs_of(arguments), {&highest, 1}));
-  const Frontier frontier = find_frontier(axis, range->low, range->high, required, seeds, pool);
-  Result result = frontier_result(frontier, *range, options);
-  result.title = highest.name;
-  result.method = formatted("{}, seeds {}, 95 % intervals", range->path, seeds.text());
-  result.tables = {probe_table(frontier, *range, required_metrics(required))};
-  return show_result(result, arguments);
+  const auto cell_at = [&](std::int64_t value) {
+    std::vector<CellPlan> sides = ends;
+    sides.push_back(load_at(value));
+    ask_of_cells(sides, arguments.text("--metrics"), options.require);
+    share_defaults(sides);
+    return sides.back();
+  };
+  FrontierQuestion question{cell_at,
+                            range.low,
+                            range.high,
+                            parse_metrics(arguments.text("--metrics"), {&highest, 1}),
+                            seeds_of(arguments, "1..20"),
+                            may_miss_of(arguments)};
+  for (const Requirement& each : parse_requirements("--require", options.require, {&highest, 1}))
+    add_asked_metric(question.metrics, each.metric);
+  std::vector<std::string> shown;
+  for (const Metric& each : question.metrics) shown.push_back(each.name);
+  add_metrics(question.metrics, std::array{failed_metric.metric()});
+
+  Study study(
+      arguments, {&highest, 1},
+      {{options.file}, "frontier", short_names({range.path}).front(), arguments.has("--plot")});
+  const Frontier frontier = find_frontier(question, study.trials());
+  const CellSpec first =
+      frontier.values.empty() ? CellSpec{} : frontier.values.begin()->second.spec;
+  Result result{
+      .title = highest.name,
+      .method = formatted("{}, seeds {}, 95 % intervals of {}", range.path, question.seeds.text(),
+                          first.warmup               ? "the steady state"
+                          : range.path == "duration" ? "the whole runs"
+                                                     : span_text(first)),
+      .tables = {value_table(frontier, range, question, shown.size())},
+      .data = {{"path", range.path},
+               {"seeds", question.seeds.text()},
+               {"asked_metrics", json_cell(to_json(shown))}}};
+  if (frontier.breaks) explain_frontier(frontier, range, consent_arguments(arguments), result);
+  const ExitCode code =
+      is_cancelled() ? ExitCode::inconclusive : judge_frontier(frontier, range, result);
+  return study.finish(result, code, result.tables.front(), "metrics", arguments.has("--plot"));
 }
 
 }  // namespace
 
 CommandSpec frontier_spec() {
   return {
-      "frontier",
-      "Find the value of a setting at which a property or a requirement breaks",
+      "frontier", "Find the value of a setting at which a property or a requirement breaks",
       "Examples:\n"
       "  ballast frontier scenario.json --vary network.loss=0%:60% --seeds 1..50\n"
       "  ballast frontier scenario.json --vary faults.0.for=0s:500ms\n"
@@ -239,19 +296,17 @@ CommandSpec frontier_spec() {
       "PATH is written as for --set. LOW and HIGH are durations, percentages, rates such as\n"
       "40/s, or whole numbers. Either end may be the one that breaks. A value holds if every\n"
       "seed does, and then three times as many fresh seeds. The answer is as precise as the runs\n"
-      "allow. `ballast describe metrics` lists the metrics.",
-      {file_option,
-       {"--vary", "PATH=LOW:HIGH", "The setting to vary, and its range", Occurs::once},
-       require_option,
-       {"--seeds", "A..B", "Seeds to run at each value; default 1..20"},
-       set_option,
-       until_option,
-       recordings_option,
-       program_option,
-       allow_programs_option,
-       jobs_option,
-       color_option,
-       json_option},
+      "allow. The exit code is 2 if an undecided value leaves the answer open, and 1 or 3 if both\n"
+      "ends break. `ballast describe metrics` lists the metrics.",
+      with_study_options(
+          {file_option,
+           {"--vary", "PATH=LOW:HIGH", "The setting to vary, and its range", Occurs::once},
+           require_option,
+           {"--seeds", "A..B", "Seeds to run at each value; default 1..20"},
+           may_miss_option,
+           metrics_option,
+           {"--plot", "", "Draw the metrics against the setting"},
+           profile_option}),
       execute_frontier};
 }
 

@@ -17,9 +17,9 @@ class ChoiceReport {
  public:
   ChoiceReport(const VariantGrid& grid, const ChoiceQuestion& question, const Choice& choice)
       : grid_(grid), question_(question), choice_(choice), labels_(grid.labels()) {
-    for (const Scenario& scenario : grid.scenarios) {
-      if (!scenario.expect) continue;
-      for (const Requirement& each : scenario.expect->bounds) {
+    for (const CellPlan& plan : grid.plans) {
+      if (!plan.scenario.expect) continue;
+      for (const Requirement& each : plan.scenario.expect->bounds) {
         const std::string text = each.metric.name + bound_text(each);
         if (std::ranges::count(bounds_, text) == 0) bounds_.push_back(text);
       }
@@ -32,7 +32,7 @@ class ChoiceReport {
     std::vector<ResultRow> axes;
     for (std::size_t a = 0; a < grid_.axes.size(); ++a)
       axes.push_back({{"path", grid_.axes[a].path}, {"name", grid_.names[a]}});
-    const bool is_clear = tied_count() == 0 && !fails_more();
+    const bool is_clear = tied_count() == 0 && !breaks_guardrail();
     std::vector<ComparedFailures> failures;
     for (std::size_t v = 0; v < labels_.size(); ++v)
       failures.push_back({labels_[v], {}, &choice_.settings[v].first.variants[0]});
@@ -68,15 +68,16 @@ class ChoiceReport {
         std::ranges::count_if(choice_.settings, &Choice::Setting::is_tied));
   }
 
-  bool fails_more() const {
+  bool breaks_guardrail() const {
     return std::ranges::any_of(choice_.trade_offs, [&](const TradeOff& each) {
-      return question_.metrics[each.metric].is_share_of_failures();
+      const Metric& metric = question_.metrics[each.metric];
+      return metric.is_share_of_failures() || metric.is_guardrail;
     });
   }
 
   bool has_failures() const {
     return std::ranges::any_of(choice_.settings, [](const Choice::Setting& each) {
-      return each.first.variants[0].requests.failed > 0;
+      return each.first.variants[0].metrics.requests.failed > 0;
     });
   }
 
@@ -97,14 +98,14 @@ class ChoiceReport {
     const Choice::Setting& setting = choice_.settings[variant];
     if (variant == choice_.chosen) return "CHOSEN";
     if (setting.is_tied) return "tied";
-    const VariantTotals& runs = setting.latest().variants[0];
+    const CellTotals& runs = setting.latest().variants[0];
     const auto count = [&](std::uint64_t some, std::string_view what) {
-      return formatted("{}/{} {}", some, runs.verdicts.size(), what);
+      return formatted("{}/{} {}", some, runs.runs(), what);
     };
-    if (runs.is_violated()) return count(runs.count(Verdict::violated), "violated");
+    if (runs.violated > 0) return count(runs.violated, "violated");
     if (setting.is_acceptable) return bounds_.empty() ? "" : "meets";
-    return count(runs.misses(),
-                 runs.count(Verdict::inconclusive) < runs.misses() ? "missed" : "inconclusive");
+    if (runs.misses() == 0) return "undecided";
+    return count(runs.misses(), runs.runs_missing_bound > 0 ? "missed" : "inconclusive");
   }
 
   // A grid has too many settings for a row each, so this names the largest reason of each only
@@ -113,9 +114,8 @@ class ChoiceReport {
     std::map<FailureLabel, std::vector<std::string>> settings_by_reason;
     for (std::size_t v = 0; v < labels_.size(); ++v) {
       const auto& failures = choice_.settings[v].first.variants[0].failures;
-      const auto largest =
-          std::ranges::max_element(failures, {}, [](const auto& each) { return each.second; });
-      if (largest != failures.end()) settings_by_reason[largest->first].push_back(in_words(v));
+      const auto largest = std::ranges::max_element(failures, {}, &FailureCount::count);
+      if (largest != failures.end()) settings_by_reason[largest->label].push_back(in_words(v));
     }
     for (const auto& [reason, settings] : settings_by_reason) {
       table.footnotes.push_back(formatted("the largest reason of failures under {}: {}",
@@ -138,9 +138,10 @@ class ChoiceReport {
     add_largest_reasons(table);
     const auto invalid =
         std::ranges::find_if(grid_.cells, [](const auto& cell) { return !cell.variant; });
-    if (invalid != grid_.cells.end()) {
-      table.footnotes.push_back(visible(formatted(
-          "{} is invalid: {}", grid_label(grid_.names, invalid->settings), invalid->why_invalid)));
+    if (invalid != grid_.cells.end() && !invalid->error.reports.empty()) {
+      table.footnotes.push_back(
+          visible(formatted("{} is invalid: {}", grid_label(grid_.names, invalid->settings),
+                            invalid->error.reports.front().message)));
     }
     if (!bounds_.empty() && question_.may_miss.is_zero())
       table.footnotes.emplace_back(
@@ -176,10 +177,7 @@ class ChoiceReport {
     const auto acceptable = static_cast<std::size_t>(
         std::ranges::count_if(choice_.settings, &Choice::Setting::is_acceptable));
     const MetricEstimate& fresh = choice_.settings[*choice_.chosen].fresh->metrics[0].values[0];
-    const std::string value = estimate_cell(objective.unit, {.runs = fresh.runs,
-                                                             .value = fresh.value,
-                                                             .limited_runs = fresh.limited_runs})
-                                  .text;
+    const std::string value = estimate_words(objective.unit, fresh);
     const std::string name =
         objective.is_share_of_failures() ? "share of failed requests" : objective.name;
     const std::string subject = in_words(*choice_.chosen);
@@ -201,7 +199,7 @@ class ChoiceReport {
   std::string ties_clause(std::size_t acceptable) const {
     const std::size_t tied = tied_count();
     if (tied == 0) return {};
-    const std::size_t seeds = choice_.settings[0].first.variants[0].verdicts.size();
+    const std::size_t seeds = choice_.settings[0].first.variants[0].runs();
     if (seeds < seeds_needed(2, for_all(question_.confidence, acceptable - 1)))
       return "the seeds are too few to show a significant lead";
     if (tied > 1) return formatted("{} others are tied", tied);
@@ -233,15 +231,16 @@ class ChoiceReport {
                        question_.metrics[0].name);
     }
     if (!choice_.closest) return "No setting can be chosen: each of them violates a property.";
-    const std::optional<ExpectSpec>& expect = grid_.scenarios[*choice_.closest].expect;
+    const std::optional<ExpectSpec>& expect = grid_.plans[*choice_.closest].scenario.expect;
     if (!expect || expect->bounds.empty())
       return "No setting can be chosen: each of them has runs that are not as expected.";
     const PairedComparison& latest = choice_.settings[*choice_.closest].latest();
-    if (const VariantTotals& runs = latest.variants[0]; runs.runs_missing_bound() == 0) {
-      return formatted(
-          "It is unknown whether a setting keeps {}: under {}, {} of {} are inconclusive.",
-          bounds_text(), in_words(*choice_.closest), runs.misses(),
-          counted(runs.verdicts.size(), "run"));
+    if (const CellTotals& runs = latest.variants[0]; runs.runs_missing_bound == 0) {
+      return formatted("It is unknown whether a setting keeps {}: under {}, {}.", bounds_text(),
+                       in_words(*choice_.closest),
+                       runs.misses() == 0 ? "the runs leave that undecided"
+                                          : formatted("{} of {} are inconclusive", runs.misses(),
+                                                      counted(runs.runs(), "run")));
     }
     std::vector<std::string> values;
     for (const Requirement& each : expect->bounds) {
@@ -255,7 +254,7 @@ class ChoiceReport {
     }
     return formatted("No setting keeps {}; the closest is {}, which misses in {} of {} and has {}.",
                      bounds_text(), in_words(*choice_.closest), latest.variants[0].misses(),
-                     counted(latest.variants[0].verdicts.size(), "run"), enumerated(values));
+                     counted(latest.variants[0].runs(), "run"), enumerated(values));
   }
 
   ResultTable values() const {
@@ -263,13 +262,13 @@ class ChoiceReport {
     for (const VariantGrid::Cell& cell : grid_.cells) {
       if (!cell.variant) continue;
       const Choice::Setting& setting = choice_.settings[*cell.variant];
-      const VariantTotals& runs = setting.first.variants[0];
+      const CellTotals& runs = setting.first.variants[0];
       ResultRow row{{"of", labels_[*cell.variant]}};
       for (std::size_t a = 0; a < grid_.axes.size(); ++a)
         row.push_back({grid_.axes[a].path, cell.settings[a]});
-      row.insert(row.end(), {{"runs", std::uint64_t{runs.verdicts.size()}},
-                             {"violated", runs.count(Verdict::violated)},
-                             {"inconclusive", runs.count(Verdict::inconclusive)},
+      row.insert(row.end(), {{"runs", runs.runs()},
+                             {"violated", runs.violated},
+                             {"inconclusive", runs.inconclusive},
                              {"missed", runs.misses()},
                              {"acceptable", setting.is_acceptable},
                              {"tied", setting.is_tied}});

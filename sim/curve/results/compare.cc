@@ -33,7 +33,7 @@ class ComparisonReport {
   struct Answer {
     std::string sentence;
     std::optional<std::string> winner = {};
-    std::vector<Note> warnings = {};
+    std::size_t best = 0;
   };
 
   Answer answer() const {
@@ -51,8 +51,8 @@ class ComparisonReport {
   std::string caveat() const {
     std::vector<std::string> names;
     for (std::size_t v = 0; v < names_.size(); ++v) {
-      const VariantTotals& each = all_.variants[v];
-      if (2 * each.abandoned > each.requests.failed) names.push_back(names_[v]);
+      const CellTotals& each = all_.variants[v];
+      if (2 * each.abandoned_operations > each.metrics.requests.failed) names.push_back(names_[v]);
     }
     if (names.empty()) return {};
     return formatted(
@@ -94,14 +94,15 @@ class ComparisonReport {
     for (std::size_t v = 0; v < names_.size(); ++v) {
       const std::string name = short_name(axis_, v);
       if (name != names_[v]) table.footnotes.push_back(formatted("{} is {}", name, names_[v]));
-      const VariantTotals& each = all_.variants[v];
+      const CellTotals& each = all_.variants[v];
       const std::string remarks = joined(
-          {failover_remark(each), abandoned_text(each.abandoned),
-           each.runs_missing_bound() > 0
-               ? counted(each.runs_missing_bound(), "run") + " did not meet the bounds of expect"
+          {failover_remark(each), abandoned_text(each.abandoned_operations),
+           each.runs_missing_bound > 0
+               ? counted(each.runs_missing_bound, "run") + " did not meet the bounds of expect"
                : "",
-           is_backlog(each.open, each.invoked)
-               ? share_text(each.open, each.invoked) + " of the requests were still open at the end"
+           is_backlog(each.open_operations, each.invoked_operations)
+               ? share_text(each.open_operations, each.invoked_operations) +
+                     " of the requests were still open at the end"
                : ""},
           "; ");
       if (!remarks.empty()) table.footnotes.push_back(formatted("{}: {}", name, remarks));
@@ -165,10 +166,10 @@ class ComparisonReport {
   }
 
   // Whether a fault hits the leader often depends on luck. No run is then near the mean.
-  static std::string failover_remark(const VariantTotals& variant) {
-    const std::size_t runs = variant.verdicts.size();
-    if (variant.with_failover == 0 || variant.with_failover == runs) return {};
-    return formatted("only {} of {} runs lost a leader", variant.with_failover, runs);
+  static std::string failover_remark(const CellTotals& variant) {
+    const std::size_t runs = variant.runs();
+    if (variant.runs_with_failover == 0 || variant.runs_with_failover == runs) return {};
+    return formatted("only {} of {} runs lost a leader", variant.runs_with_failover, runs);
   }
 
   std::string lack_of_seeds(const MetricComparison& compared) const {
@@ -181,7 +182,7 @@ class ComparisonReport {
   }
 
   std::string failed_text(std::size_t variant) const {
-    const Requests& requests = all_.variants[variant].requests;
+    const Requests& requests = all_.variants[variant].metrics.requests;
     return share_text(requests.failed, requests.count());
   }
 
@@ -190,24 +191,27 @@ class ComparisonReport {
   std::string drawback_of(std::size_t variant, const MetricComparison& compared) const {
     std::optional<std::size_t> better;
     for (std::size_t v = 0; v < names_.size(); ++v) {
-      const bool is_better = !all_.variants[v].is_violated() && compared.is_better(v, variant);
+      const bool is_better = all_.variants[v].violated == 0 && compared.is_better(v, variant);
       if (is_better && (!better || v == compared.best)) better = v;
     }
     if (!better) return {};
     const auto value = [&](std::size_t v) {
-      return metric_words(compared.metric.unit, compared.values[v].value, 1 << fine_bits);
+      return estimate_words(compared.metric.unit, compared.values[v]);
     };
     return formatted("{} ({}, against {} under {})", compared.metric.name, value(variant),
                      value(*better), names_[*better]);
   }
 
-  // Says in which other metrics that the user has named the best value is significantly worse.
-  // Failed requests have a sentence of their own.
+  // Says in which guardrails, and other metrics that the user has named, the best value is
+  // significantly worse. Failed requests have a sentence of their own.
   std::string trade_offs(const MetricComparison& deciding, bool is_first_drawback) const {
     std::vector<std::string> parts;
-    for (const Metric& metric : asked_) {
-      if (metric.name == deciding.metric.name || metric.is_share_of_failures()) continue;
-      if (std::string part = drawback_of(deciding.best, all_.of(metric.name)); !part.empty())
+    for (const MetricComparison& each : all_.metrics) {
+      const Metric& metric = each.metric;
+      if (&each == &deciding || metric.is_share_of_failures() ||
+          (!metric.is_guardrail && index_of(asked_, metric.name) == asked_.size()))
+        continue;
+      if (std::string part = drawback_of(deciding.best, each); !part.empty())
         parts.push_back(std::move(part));
     }
     return parts.empty()
@@ -218,17 +222,10 @@ class ComparisonReport {
 
   // A closed loop sends few requests into an outage, so a setting that freezes all its clients can
   // have the best percentile.
-  std::vector<Note> guardrail_warnings(std::size_t winner) const {
-    std::vector<Note> warnings;
-    for (const MetricComparison& each : all_.metrics) {
-      const std::string drawback = each.metric.is_guardrail ? drawback_of(winner, each) : "";
-      if (drawback.empty()) continue;
-      warnings.push_back(
-          Note("winner_has_drawback", formatted("{} is significantly worse in {}",
-                                                value_in_sentence(axis_, winner), drawback))
-              .with("metric", each.metric.name));
-    }
-    return warnings;
+  bool breaks_guardrail(std::size_t variant) const {
+    return std::ranges::any_of(all_.metrics, [&](const MetricComparison& each) {
+      return each.metric.is_guardrail && !drawback_of(variant, each).empty();
+    });
   }
 
   Answer answer_by(const MetricComparison& compared) const {
@@ -236,7 +233,7 @@ class ComparisonReport {
     const std::size_t best = compared.best;
     if (compared.values[best].runs == 0)
       return {formatted("No run has a value for {}.", metric.name)};
-    if (all_.variants[best].is_violated())
+    if (all_.variants[best].violated > 0)
       return {"No value wins: each of them violates a property."};
     if (is_failed_latency(metric.unit, compared.values[best].value, 1 << fine_bits))
       return {
@@ -244,14 +241,13 @@ class ComparisonReport {
     if (compared.is_tie())
       return {formatted("No value wins: {} is the same under all of them.", metric.name)};
     const auto value = [&](std::size_t v) {
-      return (compared.values[v].limited_runs > 0 ? "at least " : "") +
-             metric_words(metric.unit, compared.values[v].value, 1 << fine_bits);
+      return estimate_words(metric.unit, compared.values[v]);
     };
     std::vector<std::string> beaten, level, safer, violated, unknown;
     for (std::size_t v = 0; v < names_.size(); ++v) {
       if (v == best) continue;
-      if (all_.variants[v].is_violated() || compared.values[v].runs == 0) {
-        (all_.variants[v].is_violated() ? violated : unknown).push_back(names_[v]);
+      if (all_.variants[v].violated > 0 || compared.values[v].runs == 0) {
+        (all_.variants[v].violated > 0 ? violated : unknown).push_back(names_[v]);
       } else if (all_.fails_more(best, v)) {
         safer.push_back(formatted("{} ({})", names_[v], failed_text(v)));
       } else {
@@ -264,13 +260,13 @@ class ComparisonReport {
                  ? ""
                  : formatted(pattern, some.size() > 4 ? first_few(some, 3) : enumerated(some));
     };
-    const bool wins = level.empty() && safer.empty() && unknown.empty();
+    const bool wins = level.empty() && safer.empty() && unknown.empty() && !breaks_guardrail(best);
     const bool is_failures = metric.is_share_of_failures();
     const std::string lead =
         formatted("{} {} the {} {}, {}{}.", value_in_sentence(axis_, best),
                   wins ? "wins with" : "has", metric.higher_is_better ? "highest" : "lowest",
                   is_failures ? "share of failed requests" : metric.name, value(best),
-                  is_failures || all_.variants[best].requests.failed == 0
+                  is_failures || all_.variants[best].metrics.requests.failed == 0
                       ? ""
                       : formatted(", and {} failed", failed_text(best)));
     return {
@@ -281,8 +277,7 @@ class ComparisonReport {
                 trade_offs(compared, safer.empty()), about("A violation rules out {}.", violated),
                 about("The runs of {} have no such value.", unknown)},
                " "),
-        wins ? std::optional(names_[best]) : std::nullopt,
-        wins ? guardrail_warnings(best) : std::vector<Note>{}};
+        wins ? std::optional(names_[best]) : std::nullopt, best};
   }
 
   const GridAxis& axis_;
@@ -311,16 +306,15 @@ std::vector<std::string> VariantGrid::labels() const {
 ResultTable failures_by_variant(const std::vector<ComparedFailures>& variants, bool is_shown) {
   ResultTable table{"failures"};
   for (const auto& [name, short_name, totals] : variants) {
-    std::vector<std::pair<FailureLabel, std::uint64_t>> rows(totals->failures.begin(),
-                                                             totals->failures.end());
-    std::ranges::stable_sort(rows, std::greater(), [](const auto& each) { return each.second; });
+    std::vector<FailureCount> rows = totals->failures;
+    std::ranges::stable_sort(rows, std::greater(), &FailureCount::count);
     for (const auto& [label, count] : rows) {
       ResultRow row = failure_label_cells(label);
-      const ResultCell share = share_cell(count, totals->requests.count());
+      const ResultCell share = share_cell(count, totals->metrics.requests.count());
       row.insert(row.begin(), {"of", name});
       row.insert(row.end(), {{"count", count}, {"failed", share}});
       if (is_shown) {
-        row.insert(row.end(), {{"", "under", label == rows[0].first ? short_name : ""},
+        row.insert(row.end(), {{"", "under", label == rows[0].label ? short_name : ""},
                                {"", "failed", share},
                                {"", "why", label.text()}});
       }
@@ -331,17 +325,18 @@ ResultTable failures_by_variant(const std::vector<ComparedFailures>& variants, b
 }
 
 ResultRow variant_columns(const PairedComparison& compared, std::size_t variant) {
-  const VariantTotals& totals = compared.variants[variant];
-  ResultRow row{{"invoked", totals.invoked}, {"open", totals.open}};
+  const CellTotals& totals = compared.variants[variant];
+  ResultRow row{{"invoked", totals.invoked_operations}, {"open", totals.open_operations}};
   for (const MetricComparison& each : compared.metrics)
     row.push_back({each.metric.key(), estimate_cell(each.metric.unit, each.values[variant])});
   return row;
 }
 
-Result comparison_result(const GridAxis& axis, const PairedComparison& compared,
-                         std::span<const Metric> asked) {
+std::pair<Result, std::size_t> comparison_result(const GridAxis& axis,
+                                                 const PairedComparison& compared,
+                                                 std::span<const Metric> asked) {
   const ComparisonReport report(axis, compared, asked);
-  const auto [headline, winner, warnings] = report.answer();
+  const auto [headline, winner, best] = report.answer();
   std::vector<std::string> shown;
   for (const MetricComparison& each : compared.metrics) {
     if (report.shows(each) && !each.metric.is_share_of_failures())
@@ -350,16 +345,16 @@ Result comparison_result(const GridAxis& axis, const PairedComparison& compared,
   std::vector<ComparedFailures> failures;
   for (std::size_t v = 0; v < compared.variants.size(); ++v)
     failures.push_back({axis.values[v], short_name(axis, v), &compared.variants[v]});
-  return {.tables = {report.values(), report.pairs(), report.for_people(),
-                     failures_by_variant(failures, /*is_shown=*/true)},
-          .headline = headline + report.caveat(),
-          .warnings = warnings,
-          .data = {{"winner", winner},
-                   {"path", axis.path},
-                   {"confidence", json_cell(to_json(compared.confidence))},
-                   {"same_jobs", compared.same_jobs},
-                   {"without_warmup", compared.without_warmup},
-                   {"asked_metrics", json_cell(to_json(shown))}}};
+  Result result{.tables = {report.values(), report.pairs(), report.for_people(),
+                           failures_by_variant(failures, /*is_shown=*/true)},
+                .headline = headline + report.caveat(),
+                .data = {{"winner", winner},
+                         {"path", axis.path},
+                         {"confidence", json_cell(to_json(compared.confidence))},
+                         {"same_jobs", compared.same_jobs},
+                         {"without_warmup", compared.without_warmup},
+                         {"asked_metrics", json_cell(to_json(shown))}}};
+  return {std::move(result), best};
 }
 
 }  // namespace ballast

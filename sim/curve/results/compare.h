@@ -13,13 +13,15 @@ struct VariantGrid {
   struct Cell {
     std::vector<std::string> settings;        // There is one for each axis.
     std::optional<std::size_t> variant = {};  // This is the index of its scenario, if it is valid.
-    std::string why_invalid = {};
+    InputError error = {};
   };
 
   std::vector<GridAxis> axes;      // They have the full paths.
   std::vector<std::string> names;  // People read these in place of the paths.
   std::vector<Cell> cells = {};    // They stand in the order of grid_points().
-  std::vector<Scenario> scenarios = {};
+  std::vector<CellPlan> plans = {};
+  std::vector<std::string> typed_paths = {};  // These are the paths as the user has typed them.
+  bool has_real = false;                      // Each model is followed by its real product.
 
   // Names each scenario: by its value if there is one axis, and else as grid_label() does.
   std::vector<std::string> labels() const;
@@ -31,9 +33,11 @@ std::string value_in_sentence(const GridAxis& axis, std::size_t index);
 
 // Shows the `asked` metrics, or all without any. The first of them, or else p99, decides: a value
 // *beats* another if it is significantly better and does not fail significantly more. The winner
-// beats all others. A value that violates a property cannot win.
-Result comparison_result(const GridAxis& axis, const PairedComparison& compared,
-                         std::span<const Metric> asked);
+// beats all others, and is not significantly worse in a guardrail, such as longest_outage. A value
+// that violates a property cannot win. Also returns the index of the best value.
+std::pair<Result, std::size_t> comparison_result(const GridAxis& axis,
+                                                 const PairedComparison& compared,
+                                                 std::span<const Metric> asked);
 
 // Shows the grid in one table, and names the choice in one sentence.
 Result choice_result(const VariantGrid& grid, const ChoiceQuestion& question, const Choice& choice);
@@ -41,7 +45,7 @@ Result choice_result(const VariantGrid& grid, const ChoiceQuestion& question, co
 struct ComparedFailures {
   std::string name;        // Files have this name of the variant.
   std::string short_name;  // People see this one.
-  const VariantTotals* totals = nullptr;
+  const CellTotals* totals = nullptr;
 };
 // Lists for each variant which share of its requests has failed for each reason. Unless the table
 // `is_shown`, only files have it.

@@ -6,7 +6,7 @@
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/command/arguments.h"
-#include "sim/curve/line_search.h"
+#include "sim/curve/load_cells.h"
 #include "sim/curve/upgrades.h"
 #include "sim/measure/latency.h"
 #include "sim/measure/metric.h"
@@ -15,9 +15,13 @@ namespace ballast {
 namespace {
 
 std::string rate_text(std::uint64_t milli) { return to_text(OfferedLoad{milli}); }
-std::string objective_text(const Requirement& objective) {
-  return formatted("{} {} {}", objective.metric.name, objective.sign(),
-                   metric_words(objective.metric.unit, objective.bound));
+std::string objective_text(const CurveOptions& options) {
+  std::vector<std::string> bounds;
+  for (const Requirement& each : options.objectives) {
+    bounds.push_back(formatted("{} {} {}", each.metric.name, each.sign(),
+                               metric_words(each.metric.unit, each.bound)));
+  }
+  return enumerated(bounds);
 }
 
 ResultCell rate_cell(std::uint64_t milli, const std::string& text) {
@@ -31,11 +35,13 @@ std::string capacity_text(const CurveLine& line) {
   if (line.is_saturated) return rate_text(line.capacity);
   const CurvePoint& limit = *line.at_limit();
   if (!limit.is_overloaded() || limit.load.clients > 0) return ">= " + rate_text(line.capacity);
-  return rate_text(line.capacity) + " to " + to_text(limit.load);
+  return rate_text(line.capacity) + " to " + rate_text(line.successes_at(limit.load));
 }
 
-// "654/s [630, 690]"
+// "654/s [630, 690]", or "<= 690/s" if a retry storm may still bring it down
 std::string capacity_with_interval(const CurveLine& line) {
+  if (line.requests_without_collapse > 0)
+    return "<= " + rate_text(line.capacity_interval ? line.capacity_interval->high : line.capacity);
   if (!line.capacity_interval || !line.is_saturated) return capacity_text(line);
   const auto number = [](std::uint64_t milli) { return replaced(rate_text(milli), "/s", ""); };
   return formatted("{} [{}, {}]", capacity_text(line), number(line.capacity_interval->low),
@@ -99,33 +105,42 @@ std::vector<std::string> gain_rows(const CurveLine& line, bool names_groups) {
   return texts;
 }
 
-// A metric at a throughput, between the neighbouring points; nothing beyond the heaviest.
-std::optional<std::uint64_t> value_at(const Curves& curves, std::size_t line,
-                                      std::string_view metric, std::uint64_t milli) {
+// A metric at a throughput, between the neighbouring points. It has no runs beyond the heaviest.
+MetricEstimate value_at(const Curves& curves, std::size_t line, std::string_view metric,
+                        std::uint64_t milli) {
   const CurvePoint* below = nullptr;
   for (const CurvePoint& point : curves.lines[line].points) {
     if (point.is_overloaded()) continue;
-    if (point.throughput >= milli) {
-      const auto high = point.value(curves.options.metrics, metric);
-      const auto low =
-          below == nullptr ? std::nullopt : below->value(curves.options.metrics, metric);
-      if (!low || !high) return high;
-      if (std::max(*low, *high) == failed_latency) return failed_latency;
-      const Wide to_below = milli - below->throughput;
-      const Wide to_above = point.throughput - milli;
-      return static_cast<std::uint64_t>((*high * to_below + *low * to_above) /
-                                        (to_below + to_above));
+    if (point.throughput < milli) {
+      below = &point;
+      continue;
     }
-    below = &point;
+    MetricEstimate high = point.estimate(curves.options.metrics, metric);
+    const MetricEstimate low = below ? below->estimate(curves.options.metrics, metric) : high;
+    if (below == nullptr || low.runs == 0 || high.runs == 0) return high;
+    if (std::max(low.value, high.value) >> fine_bits == failed_latency)
+      return low.value > high.value ? low : high;
+    const WideSigned to_below = milli - below->throughput, to_above = point.throughput - milli;
+    const auto between = [&](WideSigned a, WideSigned b) {
+      return (b * to_below + a * to_above) / (to_below + to_above);
+    };
+    high.value = between(low.value, high.value);
+    high.low = low.low && high.low ? std::optional(between(*low.low, *high.low)) : std::nullopt;
+    high.limited_runs += low.limited_runs;
+    high.is_settled &= low.is_settled;
+    return high;
   }
-  return std::nullopt;
+  return {};
 }
 
 // The lines whose p99 at this throughput is the lowest, or within the precision of it.
 std::vector<std::size_t> fastest_at(const Curves& curves, std::uint64_t milli) {
   std::vector<std::uint64_t> p99s;
-  for (std::size_t i = 0; i < curves.lines.size(); ++i)
-    p99s.push_back(value_at(curves, i, p99_metric.info.name, milli).value_or(MetricValue::most));
+  for (std::size_t i = 0; i < curves.lines.size(); ++i) {
+    const MetricEstimate p99 = value_at(curves, i, p99_metric.info.name, milli);
+    p99s.push_back(p99.runs == 0 ? MetricValue::most
+                                 : static_cast<std::uint64_t>(p99.value >> fine_bits));
+  }
   const std::uint64_t lowest = std::ranges::min(p99s);
   std::vector<std::size_t> fastest;
   for (std::size_t i = 0; i < p99s.size(); ++i) {
@@ -185,25 +200,29 @@ std::string about_rate(std::uint64_t milli) {
   return rate_text((milli + milli / 200) / unit * unit);
 }
 
-// The rate of a load, or the throughput of a closed loop.
-std::uint64_t rate_of(const CurvePoint& point) {
-  return point.load.clients > 0 ? three_digits(point.throughput) : point.load.milli;
+// A point in the unit of its line. A closed loop has no offered rate.
+std::uint64_t rate_of(const CurveLine& line, const CurvePoint& point) {
+  if (point.load.clients > 0) return three_digits(point.throughput);
+  return line.cost_of_faults == 0 ? point.load.milli : three_digits(line.successes_at(point.load));
 }
 
 // The highest load that was confirmed to meet the objective; 0 if there is none.
 std::uint64_t load_within(const CurveLine& line) {
-  return line.confirmed ? rate_of(line.confirmed->point) : 0;
+  if (!line.confirmed) return 0;
+  const std::uint64_t rate = rate_of(line, *line.confirmed);
+  return line.is_saturated ? std::min(rate, line.capacity) : rate;
 }
 
 // The next load that clearly misses the objective; 0 if there is none.
 std::uint64_t load_beyond(const CurveLine& line) {
-  return line.confirmed && line.clear_miss ? line.clear_miss->load.milli : 0;
+  const bool has_rate = line.confirmed && line.clear_miss && line.clear_miss->load.milli > 0;
+  return has_rate ? rate_of(line, *line.clear_miss) : 0;
 }
 
 // Bounds the highest load that meets the objective. Until some load clearly misses it, the line may
 // carry any load, so that no other line beats it.
 LoadInterval interval_within(const CurveLine& line) {
-  if (line.clear_miss) return {load_within(line), rate_of(*line.clear_miss)};
+  if (line.clear_miss) return {load_within(line), rate_of(line, *line.clear_miss)};
   return {load_within(line), line.points.empty() ? 0 : std::numeric_limits<std::uint64_t>::max()};
 }
 
@@ -219,17 +238,33 @@ std::string within_text(const CurveLine& line) {
 // Holds the figures of the point that has confirmed the load.
 ResultCell confirmation_cell(const Curves& curves, const CurveLine& line) {
   if (!line.confirmed) return {};
-  const std::vector<Metric>& metrics = curves.options.metrics;
-  const Metric& metric = curves.options.objective->metric;
-  const CurvePoint& point = line.confirmed->point;
-  const MetricEstimate value = point.estimate(metrics, metric.name);
-  return object_cell({{"seeds", line.confirmed->fresh_seeds},
-                      {"throughput", rate_cell(point.throughput, "")},
-                      {metric.key(), estimate_cell(metric.unit, value)}});
+  const CurvePoint& point = *line.confirmed;
+  ResultRow row{{"seeds", point.seeds},
+                {"offered", rate_cell(point.load.milli, "")},
+                {"throughput", rate_cell(point.throughput, "")}};
+  for (const Metric& metric : curves.options.shown) {
+    if (metric.name == throughput_metric.info.name) continue;
+    row.push_back({metric.key(), estimate_cell(metric.unit, point.estimate(curves.options.metrics,
+                                                                           metric.name))});
+  }
+  return object_cell(row);
+}
+
+// Returns the metric of an objective that no run has exactly, or nothing.
+std::optional<std::string> unjudged_metric(const Curves& curves, const CurveLine& line) {
+  if (line.lightest() == nullptr) return std::nullopt;
+  for (const Requirement& each : curves.options.objectives) {
+    const MetricEstimate value =
+        line.lightest()->estimate(curves.options.metrics, each.metric.name);
+    const bool may_be_met = each.is_met_by(static_cast<std::uint64_t>(value.value >> fine_bits));
+    if (value.runs == 0 || (value.limited_runs > 0 && may_be_met == each.is_limit()))
+      return each.metric.name;
+  }
+  return std::nullopt;
 }
 
 std::string objective_headline(const Curves& curves) {
-  const std::string objective = objective_text(*curves.options.objective);
+  const std::string objective = objective_text(curves.options);
   std::vector<std::uint64_t> loads;
   std::vector<LoadInterval> intervals;
   for (const CurveLine& line : curves.lines) {
@@ -237,14 +272,14 @@ std::string objective_headline(const Curves& curves) {
     intervals.push_back(interval_within(line));
   }
   const auto best = static_cast<std::size_t>(std::ranges::max_element(loads) - loads.begin());
-  const std::string& metric = curves.options.objective->metric.name;
   if (loads[best] == 0 && std::ranges::any_of(curves.lines, has_met_objective)) {
     return formatted(
         "Some loads met {}, but fresh seeds confirmed none of them; longer runs may tell.",
         objective);
   }
-  if (loads[best] == 0 && curves.lines[best].capacity > 0 && !value_at(curves, best, metric, 0))
-    return formatted("{} has no value in these runs, so the objective cannot be judged.", metric);
+  if (const auto metric = unjudged_metric(curves, curves.lines[best]); metric && loads[best] == 0)
+    return formatted("{} has no exact value in these runs, so the objective cannot be judged.",
+                     *metric);
   if (loads[best] == 0) return formatted("No measured load meets {}.", objective);
   std::vector<std::string> level;
   std::vector<std::string> beaten;
@@ -258,8 +293,7 @@ std::string objective_headline(const Curves& curves) {
         .push_back(formatted("{} ({})", curves.labels[line], load));
   }
   const std::string others = beaten.size() > 4 ? first_few(beaten, 3) : enumerated(beaten);
-  const bool is_last =
-      curves.lines[best].confirmed->point.load == curves.lines[best].points.back().load;
+  const bool is_last = curves.lines[best].confirmed->load == curves.lines[best].points.back().load;
   return formatted("{} carries {}{}{} within {}{}.{}", curves.labels[best],
                    loads.size() > 1 ? "the most load, " : "", is_last ? "at least " : "",
                    rate_text(loads[best]) + (loads.size() > 1 ? "," : ""), objective,
@@ -270,30 +304,30 @@ std::string objective_headline(const Curves& curves) {
 std::string curve_headline(const Curves& curves) {
   const std::vector<CurveLine>& lines = curves.lines;
   for (std::size_t i = 0; i < lines.size(); ++i) {
-    if (lines[i].own_violation.empty() && !(lines[i].trouble && lines[i].trouble->violated))
-      continue;
-    return formatted("{} violates a property, so its speed means little.", curves.labels[i]);
+    if (lines[i].is_violated())
+      return formatted("{} violates a property, so its speed means little.", curves.labels[i]);
   }
   const std::uint64_t load = compared_load(curves);
   if (load == 0) return "No load was sustained.";
-  if (curves.options.objective) return objective_headline(curves);
+  if (!curves.options.objectives.empty()) return objective_headline(curves);
   if (lines.size() == 1) {
     const CapacityGain* limit = lines[0].bottleneck();
     return formatted("The capacity is {}{}.", capacity_with_interval(lines[0]),
                      limit == nullptr ? "" : ", and the bottleneck is the " + upgrade_text(*limit));
   }
-  std::vector<std::uint64_t> capacities;
   std::vector<LoadInterval> intervals;
   for (const CurveLine& line : lines) {
-    capacities.push_back(line.capacity);
     intervals.push_back(
         line.capacity_interval.value_or(LoadInterval{line.capacity, line.capacity}));
   }
   const bool are_known = std::ranges::all_of(
       lines, [](const CurveLine& line) { return line.is_saturated || line.capacity == 0; });
   const std::vector<std::size_t> highest = highest_of(intervals);
-  const std::string most = formatted("{} capacity, {}", leaders_text(curves, highest, "highest"),
-                                     rate_text(std::ranges::max(capacities)));
+  const CurveLine& strongest = *std::ranges::max_element(lines, {}, &CurveLine::capacity);
+  const std::string most =
+      formatted("{} capacity, {}", leaders_text(curves, highest, "highest"),
+                strongest.requests_without_collapse > 0 ? capacity_with_interval(strongest)
+                                                        : rate_text(strongest.capacity));
   const std::uint64_t light = lightest_common_load(curves);
   if (are_known && light > 2 * load) return most + ".";
   const std::vector<std::size_t> fastest = fastest_at(curves, load);
@@ -352,13 +386,12 @@ std::vector<ResultRow> point_rows(const Curves& curves, std::size_t line) {
 ResultTable line_table(const Curves& curves) {
   const std::uint64_t load = compared_load(curves);
   ResultTable table{"lines"};
-  const std::optional<Requirement>& objective = curves.options.objective;
   for (std::size_t i = 0; i < curves.lines.size(); ++i) {
     const CurveLine& line = curves.lines[i];
     ResultRow row{{"label", curves.varied.empty() ? "line" : curves.varied, curves.labels[i]}};
     for (const Metric& metric : curves.options.shown)
-      row.push_back(
-          {"", metric.name, metric_cell(metric.unit, value_at(curves, i, metric.name, load))});
+      row.push_back({"", metric.name,
+                     brief_estimate_cell(metric.unit, value_at(curves, i, metric.name, load))});
     const LoadInterval interval =
         line.is_saturated ? line.capacity_interval.value_or(LoadInterval{}) : LoadInterval{};
     std::vector<ResultRow> gains;
@@ -374,12 +407,12 @@ ResultTable line_table(const Curves& curves) {
         row.end(),
         {{"settings", object_cell(curves.settings[i])},
          {"capacity", "capacity", rate_cell(line.capacity, capacity_with_interval(line))},
-         {"capacity_low", interval.high > 0
+         {"capacity_low", interval.high > 0 && line.requests_without_collapse == 0
                               ? number_cell(fixed_point(static_cast<std::int64_t>(interval.low), 3))
                               : ResultCell()},
          {"capacity_high", rate_cell(interval.high, "")},
          {"saturated", line.is_saturated},
-         {"within_objective", objective ? objective_text(*objective) : "",
+         {"within_objective", objective_text(curves.options),
           rate_cell(load_within(line), within_text(line))},
          {"beyond_objective", rate_cell(load_beyond(line), "")},
          {"confirmation", confirmation_cell(curves, line)},
@@ -388,13 +421,15 @@ ResultTable line_table(const Curves& curves) {
          {"cost_of_faults", metric_cell(MetricUnit::share, line.cost_of_faults)}});
     table.rows.push_back(std::move(row));
   }
+  table.add_caveats_of_cells();
   if (load > 0)
     table.footnotes.push_back(formatted(
-        "the metrics are those at about {}{}", about_rate(load),
+        "loads are successful requests per second; the metrics are those at about {}{}",
+        about_rate(load),
         lightest_common_load(curves) > load * 5 / 4 ? ", or at a line's lightest load" : ""));
   if (std::ranges::any_of(curves.lines, load_within))
     table.footnotes.push_back("fresh seeds have confirmed each load within " +
-                              objective_text(*objective));
+                              objective_text(curves.options));
   return table;
 }
 
@@ -404,16 +439,18 @@ std::vector<Note> precision_notes(const CurveLine& line, const CurveOptions& opt
   const auto& [of_capacity, of_objective, latencies] = line.imprecision;
   std::vector<std::string> vague, loads;
   if (of_capacity) vague.emplace_back("the capacity");
-  const bool bounds_max =
-      options.objective && options.objective->metric.statistic == RequestStatistic::max;
+  const bool bounds_max = options.bounds_maximum();
   if (bounds_max && line.confirmed) {
     notes.push_back(
         Note("maximum_grows", formatted("the bound has held for {}, but a maximum grows with their "
                                         "number; a percentile such as p999 does not",
-                                        counted(line.confirmed->point.invoked, "request"))));
+                                        counted(line.confirmed->invoked, "request"))));
   }
   if (of_objective && !bounds_max) vague.emplace_back("the load within the objective");
-  for (const OfferedLoad load : latencies) loads.push_back(to_text(load));
+  for (const CurvePoint& point : line.points) {
+    if (!point.is_overloaded() && std::ranges::count(latencies, point.load) > 0)
+      loads.push_back(to_text(point.load));
+  }
   if (!loads.empty()) vague.push_back("the latencies at " + first_few(loads, 3));
   if (!vague.empty() && options.requests == 0) {
     notes.push_back(
@@ -426,7 +463,7 @@ std::vector<Note> precision_notes(const CurveLine& line, const CurveOptions& opt
         "retries make the system collapse by chance; the capacity has held for {}, and a longer "
         "time or a burst may bring a collapse at less",
         counted(line.requests_without_collapse, "request"));
-    if (options.objective)
+    if (!options.objectives.empty())
       text += formatted(". So no load within {} % of it counts as meeting the objective",
                         CurveLine::collapse_headroom_percent);
     notes.push_back(Note("retry_storm", text));
@@ -449,11 +486,21 @@ std::string preview_text(const Curves& curves, const std::vector<CurveLine>& lin
         std::find_if(line.points.rbegin(), line.points.rend(),
                      [](const CurvePoint& point) { return is_likely(point.meets_objective); });
     if (last != line.points.rend())
-      text += formatted(", {} up to about {}", objective_text(*curves.options.objective),
-                        rate_text(rate_of(*last)));
+      text += formatted(", {} up to about {}", objective_text(curves.options),
+                        rate_text(rate_of(line, *last)));
     text += '\n';
   }
   return text;
+}
+
+ExitCode exit_code_of_objectives(const Curves& curves) {
+  if (curves.options.objectives.empty() || std::ranges::any_of(curves.lines, load_within))
+    return ExitCode::held;
+  const auto has_missed = [&](const CurveLine& line) {
+    return line.clear_miss && !has_met_objective(line) && !unjudged_metric(curves, line);
+  };
+  return std::ranges::all_of(curves.lines, has_missed) ? ExitCode::too_slow
+                                                       : ExitCode::inconclusive;
 }
 
 ResultTable point_table(const Curves& curves) {
@@ -470,6 +517,7 @@ Result curve_result(const Curves& curves) {
     const std::string label = curves.lines.size() == 1 ? "" : curves.labels[i];
     result.tables.push_back(
         {.key = "", .rows = point_rows(curves, i), .page_title = curves.labels[i]});
+    result.tables.back().add_caveats_of_cells();
     if (!line.gains.empty()) {
       result.explanation.push_back(
           {"", formatted("The capacity {} by doubling one thing:",
@@ -490,9 +538,10 @@ Result curve_result(const Curves& curves) {
                               share_text(line.cost_of_faults, 1'000'000)));
     result.notes.push_back(note.labelled(label));
   }
-  result.tables.back().footnotes = {
-      std::string(failures_count),
-      "in overload no latency is steady: the backlog grows, or requests are refused"};
+  std::vector<std::string>& footnotes = result.tables.back().footnotes;
+  footnotes.emplace_back(failures_count);
+  footnotes.emplace_back(
+      "in overload no latency is steady: the backlog grows, or requests are refused");
   std::vector<std::string> shown;
   for (const Metric& metric : curves.options.shown) shown.push_back(metric.name);
   result.data = {
@@ -502,12 +551,13 @@ Result curve_result(const Curves& curves) {
       {"precision", curves.options.requests > 0
                         ? ResultCell()
                         : metric_cell(MetricUnit::share, curves.options.precision.of(1'000'000))}};
-  if (const std::optional<Requirement>& objective = curves.options.objective) {
-    result.data.push_back(
-        {"objective",
-         object_cell({{"metric", objective->metric.name},
-                      {"bound", metric_cell(objective->metric.unit, objective->bound)}})});
+  std::vector<ResultRow> objectives;
+  for (const Requirement& each : curves.options.objectives) {
+    objectives.push_back(
+        {{"metric", each.metric.name}, {"bound", metric_cell(each.metric.unit, each.bound)}});
   }
+  if (!objectives.empty()) result.data.push_back({"objective", object_cell(objectives.front())});
+  result.data.push_back({"objectives", list_cell(objectives)});
   return result;
 }
 

@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "sim/base/escape.h"
-#include "sim/output/files/invocation.h"
+#include "sim/base/invocation.h"
 #include "sim/output/files/summary.h"
 #include "sim/output/files/version.h"
 #include "sim/output/story/story.h"

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "sim/base/cancellation.h"
+#include "sim/base/invocation.h"
 #include "sim/output/files/earlier.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/files/summary.h"
 #include "sim/output/files/version.h"

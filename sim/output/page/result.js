@@ -9,11 +9,7 @@ function resultPicture(path) {
   const picture = Object.assign(element("img"), { src: path, alt: "The tables as a picture" });
   picture.onerror = () =>
     picture.replaceWith(element("p.muted", "For a picture, run ballast plot on this folder."));
-  // Only a curve is also drawn for phones. Any other picture scrolls sideways there.
-  if (!path.endsWith("curve.svg")) return element("div.scrolls", picture);
-  const forPhones = Object.assign(element("source"),
-    { media: "(max-width: 600px)", srcset: path.replace(/\.svg$/, "-narrow.svg") });
-  return element("picture", forPhones, picture);
+  return element("div.scrolls", picture);
 }
 
 // The first table answers the question. Those with a title hold its details.
@@ -28,7 +24,8 @@ function resultTable({ title, rows: [headings, ...rows], footnotes }, index) {
 export function resultPanel({ result, tables, explanation, picture }) {
   const explained = explanation.map((text) => element(text[0] === " " ? "p.item" : "p", text));
   // A list would push the picture off the screen.
-  const isList = Boolean(picture) && explanation.some((text) => text[0] === " ");
+  const isList = (Boolean(picture) || drawings.length > 0)
+    && explanation.some((text) => text[0] === " ");
   const [answer, ...details] = tables.map(resultTable);
   return [
     element("p", element("b", result.scenario), element("span.muted", ` · ${result.method}`)),

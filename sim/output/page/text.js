@@ -77,3 +77,11 @@ export const rowsOf = (state) => new Map(Object.entries(state ?? {}).flatMap(([k
 
 export const shellQuoted = (word) =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+
+// Formats a value as the tables do. `figure` has its details, which say whether it is only a limit.
+export function markedText(value, figure, format) {
+  if (figure?.settled === false) {
+    return figure.low === null ? `${format(value)}?` : `>=${format(figure.low)}`;
+  }
+  return (figure?.limited_runs > 0 ? ">=" : "") + format(value);
+}

@@ -1,8 +1,8 @@
 // `ballast diff`: shows the first divergence of two runs.
+#include "sim/base/invocation.h"
 #include "sim/command/load.h"
 #include "sim/command/show_result.h"
 #include "sim/command/sources.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/files/output.h"
 #include "sim/replay/commands/commands.h"
 #include "sim/replay/given_run.h"

@@ -3,11 +3,11 @@
 #include <filesystem>
 
 #include "sim/base/assert.h"
+#include "sim/base/invocation.h"
 #include "sim/base/text.h"
 #include "sim/command/load.h"
 #include "sim/command/present.h"
 #include "sim/command/sources.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/files/output.h"
 #include "sim/output/files/version.h"
 #include "sim/replay/commands/commands.h"
@@ -266,7 +266,7 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
   }
   set_replay_command(arguments.command_line().c_str());
   RunCounter counter("trying the fix");
-  const FixTrial trial = try_fix(records, [&](const Scenario& scenario) {
+  FixTrial trial = try_fix(records, [&](const Scenario& scenario) {
     RunOutcome outcome = run(scenario, demands_of(scenario));
     counter.count();
     return outcome;
@@ -274,6 +274,12 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
   counter.erase();
   set_replay_command(nullptr);
   const Repro& failure = records[trial.record];
+  if (trial.result == CorpusResult::held && !failure.replacements.empty()) {
+    trial.result = CorpusResult::inconclusive;
+    trial.outcome.reasons = {{"another_run",
+                              "this version cannot repeat the recorded run, and another run may "
+                              "miss the bug; sweep the scenario"}};
+  }
   Result result = fix_result(trial, failure, files[trial.record], arguments);
   result.data.emplace_back("runs", std::uint64_t{records.size()});
   for (std::size_t i = 0; i < files.size() && trial.result == CorpusResult::held; ++i) {

@@ -1,5 +1,6 @@
 // `ballast run`: runs one scenario and writes its result directory.
 #include "sim/base/assert.h"
+#include "sim/base/invocation.h"
 #include "sim/base/wide.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/load.h"
@@ -8,7 +9,6 @@
 #include "sim/command/sources.h"
 #include "sim/explain/explanation.h"
 #include "sim/nemesis/random_faults.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/files/manifest.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/files/results.h"
@@ -109,8 +109,7 @@ Result run_result(const Arguments& arguments, const Scenario& scenario, const Re
 ExitCode execute_run(const Arguments& arguments) {
   const Format format = format_of(arguments);
   const Painter paint = painter_of(arguments);
-  ScenarioOptions options = scenario_options(arguments, arguments.text("FILE"));
-  options.profile = arguments.text("--profile");
+  const ScenarioOptions options = scenario_options(arguments, arguments.text("FILE"));
   RecordOptions recording{.recording = {trace_of(arguments), trace_cap_of(arguments)},
                           .check = !arguments.has("--no-check"),
                           .expects_violation = expects_violation(arguments),
@@ -128,6 +127,7 @@ ExitCode execute_run(const Arguments& arguments) {
   Scenario& scenario = *loaded.scenario;
   if (seed) scenario.seed = *seed;
   ask_for_metrics(scenario, parse_metrics(arguments.text("--metrics"), {&scenario, 1}));
+  require_bounds(scenario, parse_requirements("--require", options.require, {&scenario, 1}));
 
   const std::string again =
       own_command("run") + shell_quoted(options.file) + " --seed " + std::to_string(scenario.seed) +
@@ -186,6 +186,7 @@ CommandSpec run_spec() {
            allow_programs_option,
            {"--seed", "N", "Use this seed instead of the scenario's"},
            metrics_option,
+           require_option,
            trace_option,
            trace_cap_option,
            out_option,

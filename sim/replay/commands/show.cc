@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/base/invocation.h"
 #include "sim/command/present.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/record/trace.h"
 #include "sim/replay/commands/commands.h"
 #include "sim/replay/commands/rerun.h"

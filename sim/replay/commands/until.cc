@@ -4,11 +4,11 @@
 
 #include "sim/base/cancellation.h"
 #include "sim/base/escape.h"
+#include "sim/base/invocation.h"
 #include "sim/base/parse.h"
 #include "sim/base/text.h"
 #include "sim/command/load.h"
 #include "sim/command/show_result.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/text/stacks.h"
 #include "sim/protocol/host/program_report.h"
 #include "sim/replay/node_report.h"

@@ -19,6 +19,7 @@ struct FailureLabel {
   std::string place;    // This is the name of a group, or "client".
   std::string peer;     // The place got no answer from this group. It may be empty.
   std::string setting;  // This is a path that --set accepts. It may be empty.
+  BALLAST_DESCRIBE(FailureLabel, reason, place, peer, setting);
 
   // Returns a phrase such as "timeout at front towards back (nodes.front.config.calls.0.timeout)".
   std::string text() const;

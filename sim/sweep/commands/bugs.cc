@@ -2,11 +2,11 @@
 #include <algorithm>
 
 #include "sim/base/cancellation.h"
+#include "sim/base/invocation.h"
 #include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/load.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/files/version.h"
 #include "sim/output/result.h"
 #include "sim/scenario/minimal.h"

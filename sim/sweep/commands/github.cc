@@ -26,7 +26,7 @@ std::string github_annotations(const SweepResult& result) {
   std::string text;
   std::size_t annotation_count = 0;
   std::set<std::string> files_with_new_violations;
-  for (const SweepClaim& each : result.claims()) {
+  for (const CellClaim& each : result.claims()) {
     if (each.passes() || is_left_by_violations(each, result)) continue;
     const std::string file = each.cell ? result.plan().cells[*each.cell].file
                              : each.kind == ClaimKind::kept_failure ? each.name
@@ -40,7 +40,7 @@ std::string github_annotations(const SweepResult& result) {
     }
   }
   for (const FailureKind& kind : result.totals().kinds) {
-    const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
+    const CellSpec& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
     if (!files_with_new_violations.contains(cell.file)) continue;
     if (annotation_count++ >= max_annotations) break;
     text += annotation(cell.file, kind.property + " after " + kind.fault_kinds,

@@ -4,8 +4,8 @@
 #include <span>
 
 #include "sim/base/embedded.h"
+#include "sim/base/invocation.h"
 #include "sim/command/load.h"
-#include "sim/output/files/invocation.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {
@@ -107,9 +107,8 @@ std::string steps_to_use_action() {
 std::string job_script(const SweepCommand& command, const LoadedPlan& loaded) {
   const SweepPlan& plan = loaded.plan;
   // The user has allowed these programs, or the plan would not have loaded.
-  const bool has_programs =
-      std::any_of(loaded.scenarios.begin(), loaded.scenarios.end(),
-                  [](const Scenario& each) { return !programs_digest(each).empty(); });
+  const bool has_programs = std::ranges::any_of(
+      loaded.cells, [](const CellPlan& each) { return !programs_digest(each.scenario).empty(); });
   const JobScheduler scheduler = *command.emit;
   const auto escaped = [&](const std::string& text) { return escaped_for(scheduler, text); };
   const std::string out = command.out.empty() ? "results/" + plan.result_folder : command.out;

@@ -1,11 +1,11 @@
 // `ballast shrink`: reduces a failure and explains what remains.
 #include <filesystem>
 
+#include "sim/base/invocation.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/load.h"
 #include "sim/command/show_result.h"
 #include "sim/command/sources.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/files/output.h"
 #include "sim/sweep/commands/commands.h"
 #include "sim/sweep/results/shrunk.h"

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/command/cells.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/sources.h"
 #include "sim/scenario/programs.h"
@@ -109,9 +110,10 @@ RecordedSweep record_with_progress(const SweepCommand& command, const LoadedPlan
 }  // namespace
 
 ExitCode execute(const SweepCommand& command, const std::string& command_line) {
-  const LoadedPlan loaded = load_plan(command);
+  LoadedPlan loaded = load_plan(command);
+  const std::vector<Scenario> scenarios = scenarios_of(loaded.cells);
   const Corpus corpus =
-      loaded.plan.corpus.empty() ? Corpus{} : load_corpus(loaded.plan.corpus, loaded.scenarios);
+      loaded.plan.corpus.empty() ? Corpus{} : load_corpus(loaded.plan.corpus, scenarios);
   for (const Corpus::Entry& entry : corpus.entries) {
     for (const Note& note : entry.repro.replacements)
       complain(formatted("ballast sweep: {}: {}\n", visible(entry.file), note.message));
@@ -121,18 +123,19 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
       command.out.empty() ? default_directory(command, loaded.plan) : command.out,
       inputs_of(command, loaded.plan));
   catch_interrupts();
-  WorkerPool pool(jobs_or_default(command.jobs, loaded.scenarios));
+  WorkerPool pool(jobs_or_default(command.jobs, scenarios));
+  loaded.settle_cells(pool);
   const auto [part, uncounted_failures] =
       record_with_progress(command, loaded, corpus, command_line, pool, directory);
-  for (const SweepRow& row : uncounted_failures) {
+  for (const RunRow& row : uncounted_failures) {
     complain(formatted(
         "ballast sweep: a run after the counted ones has violated {}:\n  {}\n", row.property,
-        run_command(loaded.plan.cells[row.cell], row.seed, row.variant, command.consent_flags)));
+        run_command(loaded.cell_of(row.run).spec, row.seed, row.variant, command.consent_flags)));
   }
   if (const std::optional<ExampleRun>& first = part.totals.first_diverged;
       first && !is_interrupted()) {
     complain(programs().why_not_deterministic(
-        loaded.scenario(first->run % loaded.plan.cells.size(), first->seed, first->variant)));
+        loaded.cell_of(first->run).scenario_of(first->seed, first->variant)));
   }
   if (!command.quiet) mention_previous(directory);
   if (command.shard) return finish_shard(part, directory.path(), command);

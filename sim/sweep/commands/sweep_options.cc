@@ -134,7 +134,6 @@ ExitCode execute_sweep(const Arguments& arguments) {
     command.files.push_back(file);
   }
   command.scenario = scenario_options(arguments, "");
-  command.scenario.profile = arguments.text("--profile");
   command.consent_flags = consent_arguments(arguments);
   command.jobs = jobs_of(arguments);
   command.time_limit = arguments.duration("--for", Duration{1});
@@ -191,7 +190,7 @@ CommandSpec sweep_spec() {
        {"--vary", "PATH=FROM:TO:STEP|A,B,C", "Also sweep over these values; may be repeated",
         Occurs::any_number},
        jobs_option,
-       {"--for", "TIME", "Start no run after this much wall-clock time, as in 10m"},
+       for_option,
        {"--min-runs", "N", "A sweep with fewer runs is inconclusive; default 1"},
        {"--shrink", "TIME",
         "Wall-clock time to shrink each distinct failure, as in 1m, or 0s for none; default a "
@@ -199,7 +198,7 @@ CommandSpec sweep_spec() {
        {"--corpus", "DIR|none", "First replay DIR/*.repro.json; default tests/corpus if it exists"},
        {"--fail-fast", "", "Stop at the first violation"},
        {"--until-covered", "", "Stop once all coverage goals are reached; exit with 2 if not"},
-       {"--resume", "", "Continue an unfinished sweep"},
+       resume_option,
        {"--shard", "I/N|auto/N", "Run one of N shards; ballast merge joins them"},
        choice_option<JobScheduler>("--emit", "Only print a job script for this scheduler"),
        {"--shards", "N",
@@ -210,6 +209,7 @@ CommandSpec sweep_spec() {
        out_option,
        expect_option,
        metrics_option,
+       require_option,
        {"--plot", "", "Draw the outages; without any, or with --vary, draw the metrics"},
        quiet_option,
        json_option,

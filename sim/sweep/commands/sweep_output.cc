@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
+#include "sim/base/invocation.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/command/pictures.h"
 #include "sim/command/present.h"
 #include "sim/measure/metric.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/files/statistics.h"
 #include "sim/output/tallies.h"
@@ -106,7 +106,7 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
   };
   add_line(safe_cells_sentence(result));
   for (const FailureKind& kind : std::span(totals.kinds).first(totals.recorded_kind_count())) {
-    const SweepCell& cell = plan.cells[static_cast<std::size_t>(kind.cell)];
+    const CellSpec& cell = plan.cells[static_cast<std::size_t>(kind.cell)];
     add_line(formatted("{} after {}", kind.property, kind.fault_kinds));
     add_line(formatted("  {}, first {}seed {}", failure_share_text(kind, result),
                        plan.is_single_scenario() ? "" : visible(cell_label(plan, cell)) + ", ",
@@ -154,9 +154,9 @@ std::vector<ResultTable> sweep_tables(const SweepResult& sweep) {
 }
 
 // Returns the claim with the earliest run that keeps the sweep from passing, and has no folder.
-const SweepClaim* first_to_look_into(const SweepResult& sweep) {
-  const SweepClaim* first = nullptr;
-  for (const SweepClaim& each : sweep.claims()) {
+const CellClaim* first_to_look_into(const SweepResult& sweep) {
+  const CellClaim* first = nullptr;
+  for (const CellClaim& each : sweep.claims()) {
     if (each.passes() || !each.example || is_counted_violation(each) ||
         is_left_by_violations(each, sweep))
       continue;
@@ -173,7 +173,7 @@ Result sweep_result(const SweepResult& sweep, const std::string& result_path, bo
       .verdict = sweep.verdict(),
       .explanation = failure_lines(sweep, result_path, consent_flags),
       .next = {{"results", visible(result_path)}, {"page", visible(result_path) + "/report.html"}}};
-  if (const SweepClaim* open = first_to_look_into(sweep)) {
+  if (const CellClaim* open = first_to_look_into(sweep)) {
     result.next.push_back({open->is_open() ? "inconclusive" : "repeat",
                            run_command(plan.cells[*open->cell], open->example->seed,
                                        open->example->variant, consent_flags)});

@@ -2,9 +2,10 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <utility>
 
+#include "sim/command/cells.h"
 #include "sim/command/load.h"
-#include "sim/command/metric_options.h"
 #include "sim/output/files/manifest.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/files/version.h"
@@ -24,6 +25,9 @@ class Planner {
     for (const std::string& file : command_.files) add_file(file);
     error_.append(problems_.to_error());
     if (!error_.reports.empty()) throw error_;
+    ask_of_cells(cells_, command_.metrics, command_.scenario.require);
+    for (const std::span<CellPlan> sides : cells_by_file(cells_)) share_defaults(sides);
+    for (CellPlan& each : cells_) loaded_.add_cell(std::move(each));
     SweepPlan& plan = loaded_.plan;
     require_independent_axes(plan.axis_paths);
     for (std::size_t axis = 0; axis < plan.axis_paths.size(); ++axis) check_axis(axis);
@@ -35,14 +39,6 @@ class Planner {
     plan.fail_fast = command_.fail_fast;
     plan.until_covered = command_.until_covered;
     plan.expect_violation = command_.expect_violation;
-    for (const Metric& each : parse_metrics(command_.metrics, loaded_.scenarios)) {
-      for (Scenario& scenario : loaded_.scenarios) ask_for_metrics(scenario, {&each, 1});
-      add_metrics(plan.metrics, {&each, 1});
-      plan.asked_metrics.push_back(each.name);
-      if (!changes_workload(each)) continue;
-      for (SweepCell& cell : plan.cells)
-        cell.arguments.insert(cell.arguments.end(), {"--metrics", each.name});
-    }
     plan.min_runs = command_.min_runs;
     plan.trace = command_.trace;
     plan.trace_cap = command_.trace_cap;
@@ -85,7 +81,7 @@ class Planner {
     // The axis has an effect if two cells that differ only along it have different digests. The key
     // holds the values of the other axes, and the file in place of this axis.
     std::map<std::vector<std::string>, std::string> digests;
-    for (const SweepCell& cell : loaded_.plan.cells) {
+    for (const CellSpec& cell : loaded_.plan.cells) {
       std::vector<std::string> other_coordinates = cell.values;
       other_coordinates[axis] = cell.file;
       if (digests.emplace(std::move(other_coordinates), cell.digest).first->second != cell.digest)
@@ -98,35 +94,24 @@ class Planner {
   }
 
   // A scenario without faults is swept with the default profile.
-  std::optional<Profile> profile_for(ScenarioOptions& options, const Scenario& scenario) {
+  void add_cell(ScenarioOptions options, const std::vector<std::string>& values,
+                Scenario scenario) {
     if (options.profile.empty() && scenario.faults.empty()) options.profile = "default";
-    if (options.profile.empty() || options.profile == "none") return std::nullopt;
+    // The seed in the file must not affect the digest: a sweep uses its own seeds.
+    scenario.seed = command_.seeds[0];
     try {
-      return require_profile(options.profile);
+      cells_.push_back(cell_of(options, std::move(scenario)));
+      cells_.back().spec.values = values;
     } catch (const InputError& error) {
       if (error.exit_code == ExitCode::usage) throw;
       // The errors of the scenarios are reported too, and those of the profile only once.
-      if (!has_reported_profile_error_) {
-        error_.append(error);
-        has_reported_profile_error_ = true;
-      }
-      return std::nullopt;
+      if (!std::exchange(has_reported_profile_error_, true)) error_.append(error);
     }
   }
 
-  void add_cell(ScenarioOptions options, const std::vector<std::string>& values,
-                Scenario scenario) {
-    std::optional<Profile> profile = profile_for(options, scenario);
-    SweepCell cell;
-    cell.file = options.file;
-    cell.values = values;
-    cell.arguments = scenario_words(options);
-    loaded_.add_cell(std::move(cell), std::move(scenario), std::move(profile));
-  }
-
-  // Whether --set, --until or --program changes the scenario.
+  // Whether --set, --until, --program or --require changes the scenario.
   static bool changes_scenario(const ScenarioOptions& options, const std::string& text) {
-    if (!options.program.empty()) return true;
+    if (!options.program.empty() || !options.require.empty()) return true;
     if (options.set.empty() && !options.until) return false;
     Problems ignored;
     const auto original = load_text(without_changes(options), text, ignored);
@@ -171,7 +156,7 @@ class Planner {
         (seeds.size() <= max_seeds_characters ? seeds : to_hex(ballast::digest(seeds)));
     if (plan.is_single_scenario() && !options_change_scenario_) return name;
     std::string all;
-    for (const SweepCell& cell : plan.cells)
+    for (const CellSpec& cell : plan.cells)
       all += cell.file + shell_arguments(cell.arguments) + cell.digest;
     return name + "-" + to_hex(ballast::digest(all)).substr(0, 8);
   }
@@ -181,6 +166,7 @@ class Planner {
   // Collects the errors of all files.
   InputError error_;
   bool has_reported_profile_error_ = false;
+  std::vector<CellPlan> cells_;
   LoadedPlan loaded_;
   bool options_change_scenario_ = false;
 };

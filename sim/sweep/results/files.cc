@@ -25,7 +25,7 @@ std::vector<ResultRow> failure_rows(const SweepResult& result) {
     return result.plan().is_grid() ? ResultCell() : ResultCell(bound);
   };
   for (const FailureKind& kind : result.totals().kinds) {
-    const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
+    const CellSpec& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
     const Interval interval = failure_probability(kind.runs, result.sum().conclusive_runs());
     const bool is_recorded =
         rows.size() < result.totals().recorded_kind_count() && !kind.is_recording_interrupted;
@@ -73,7 +73,7 @@ std::string failures_md(const SweepResult& result) {
   const SweepTotals& totals = result.totals();
   std::string text;
   for (const FailureKind& kind : std::span(totals.kinds).first(totals.recorded_kind_count())) {
-    const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
+    const CellSpec& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
     text += formatted("\n### {} after {}\n\n{}. {}\n\n", markdown(kind.property),
                       markdown(kind.fault_kinds), failure_share_text(kind, result),
                       markdown(kind.first.sentence));
@@ -104,15 +104,14 @@ std::string sweep_json(const SweepResult& result) {
   const SweepPlan& plan = result.plan();
   const CellTotals& sum = result.sum();
   std::vector<ResultRow> cells;
-  for (const SweepCell& cell : plan.cells) {
+  for (const CellSpec& cell : plan.cells) {
     ResultRow row{{"of", plan.is_single_scenario() ? cell.name : cell_label(plan, cell)},
                   {"file", cell.file},
                   {"scenario", cell.name},
                   {"arguments", replay_arguments(cell)},
                   {"digest", cell.digest},
                   {"expected", json_cell(to_json(cell.expect))}};
-    std::ranges::move(metric_columns(plan, result.totals().cells[cells.size()]),
-                      std::back_inserter(row));
+    std::ranges::move(metric_columns(result, cells.size()), std::back_inserter(row));
     cells.push_back(std::move(row));
   }
   const ResultRow recovery{{"runs", sum.recoveries.count()},

@@ -8,13 +8,13 @@ namespace {
 
 // In JUnit's terms, a broken claim is a failure and an undecided one is an error. A claim that is
 // met has no element.
-std::string_view element_of(const SweepClaim& claim) {
+std::string_view element_of(const CellClaim& claim) {
   if (claim.state == ClaimState::idle) return "skipped";
   if (claim.passes()) return "";
   return claim.is_open() ? "error" : "failure";
 }
 
-std::string case_xml(const SweepClaim& claim, const SweepPlan& plan) {
+std::string case_xml(const CellClaim& claim, const SweepPlan& plan) {
   const std::string_view element = element_of(claim);
   const std::string start = formatted("  <testcase classname=\"{}\" name=\"{}\"",
                                       xml(subject_of(claim, plan)), xml(claim.title()));
@@ -28,7 +28,7 @@ std::string case_xml(const SweepClaim& claim, const SweepPlan& plan) {
 std::string junit_xml(const SweepResult& result) {
   std::string cases_xml;
   std::uint64_t failures = 0, errors = 0;
-  for (const SweepClaim& each : result.claims()) {
+  for (const CellClaim& each : result.claims()) {
     cases_xml += case_xml(each, result.plan());
     failures += element_of(each) == "failure";
     errors += element_of(each) == "error";

@@ -24,7 +24,7 @@ constexpr std::uint64_t min_runs_for_upper_bound = 4;
 
 // Returns the name of the profile whose faults the sweep has added, or "" if it has added none.
 std::string profile_name(const SweepPlan& plan) {
-  for (const SweepCell& cell : plan.cells) {
+  for (const CellSpec& cell : plan.cells) {
     Problems ignored;
     const std::optional<Value> profile = parse_json(cell.profile, "", ignored);
     if (const Value* name = profile ? profile->find("name") : nullptr) return name->text;
@@ -106,12 +106,12 @@ void mention_undecided_checks(const SweepResult& result, std::vector<Note>& note
   for (std::size_t i = 0; i < plan.cells.size(); ++i) {
     const CellTotals& cell = result.totals().cells[i];
     for (const UndecidedTotal& each : cell.undecided_checks) {
-      if (each.runs < cell.runs() || mentioned.contains(each.check)) continue;
-      mentioned.insert(each.check);
+      if (each.runs < cell.runs() || mentioned.contains(each.name)) continue;
+      mentioned.insert(each.name);
       notes.push_back(
-          Note("check_never_decided", formatted("no run checked {}; seed {}: {}", each.check,
+          Note("check_never_decided", formatted("no run checked {}; seed {}: {}", each.name,
                                                 each.first.seed, each.first.sentence))
-              .with("check", each.check)
+              .with("check", each.name)
               .with("seed", each.first.seed)
               .with("reason", each.first.code)
               .labelled(plan.cells.size() > 1 ? cell_label(plan, plan.cells[i]) : ""));
@@ -120,7 +120,7 @@ void mention_undecided_checks(const SweepResult& result, std::vector<Note>& note
 }
 
 // Advises the author of a store that has answered requests, but has never stated a decision. See
-// SweepCell::decided_line.
+// CellSpec::decided_line.
 void mention_unstated_decisions(const SweepResult& result, std::vector<Note>& notes) {
   for (std::size_t i = 0; i < result.plan().cells.size(); ++i) {
     const std::string& line = result.plan().cells[i].decided_line;
@@ -139,7 +139,7 @@ void mention_unstated_decisions(const SweepResult& result, std::vector<Note>& no
 bool limits_verdict(const Note& note) { return note.code == "elections_only"; }
 
 void mention_limits_of_cells(const SweepPlan& plan, std::vector<Note>& notes) {
-  for (const SweepCell& cell : plan.cells) {
+  for (const CellSpec& cell : plan.cells) {
     for (const Note& note : cell.notes) {
       if (limits_verdict(note) && std::ranges::count(notes, note) == 0) notes.push_back(note);
     }
@@ -186,7 +186,7 @@ void mention_inconclusive_runs(const SweepResult& result, std::vector<Note>& not
 }
 
 // Whether another line of the output says why this claim does not pass.
-bool is_told_elsewhere(const SweepClaim& claim, const SweepResult& result) {
+bool is_told_elsewhere(const CellClaim& claim, const SweepResult& result) {
   const bool is_of_counted_run =
       claim.why->code == "claim_not_met" &&
       (!claim.example->variant.is_as_written || is_counted_violation(claim));
@@ -199,7 +199,7 @@ bool is_told_elsewhere(const SweepClaim& claim, const SweepResult& result) {
 void mention_claims(const SweepResult& result, std::vector<Note>& notes) {
   const SweepPlan& plan = result.plan();
   std::set<std::string> mentioned;
-  for (const SweepClaim& each : result.claims()) {
+  for (const CellClaim& each : result.claims()) {
     if (each.passes() || is_told_elsewhere(each, result) || each.kind == ClaimKind::kept_failure ||
         !mentioned.insert(each.title()).second)
       continue;
@@ -212,7 +212,7 @@ void mention_claims(const SweepResult& result, std::vector<Note>& notes) {
 std::string unmet_claims_text(const SweepResult& result) {
   if (result.sum().violated > 0) return {};
   std::vector<std::string> titles;
-  for (const SweepClaim& each : result.claims()) {
+  for (const CellClaim& each : result.claims()) {
     if (!each.passes() && verdict_of(each) == Verdict::inconclusive &&
         std::ranges::count(titles, visible(each.title())) == 0)
       titles.push_back(visible(each.title()));
@@ -236,7 +236,7 @@ void mention_cells_missing_bound(const SweepResult& result, std::vector<Note>& n
 
 // Returns "count=3, seed 7", or only the seed if the sweep has one scenario.
 std::string place_of(const ExampleRun& run, const SweepPlan& plan) {
-  const SweepCell& cell = plan.cells[run.run % plan.cells.size()];
+  const CellSpec& cell = plan.cells[run.run % plan.cells.size()];
   return joined({plan.is_single_scenario() ? "" : visible(cell_label(plan, cell)),
                  formatted("seed {}", run.seed)});
 }
@@ -297,6 +297,16 @@ ResultCell throughput_cell(const Requests& requests) {
   return number_cell(fixed_point(tenths, 1));
 }
 
+// The line on the faults says so if they are random.
+void add_span(const SweepPlan& plan, ResultTable& table) {
+  std::vector<std::string> spans;
+  for (const CellSpec& cell : plan.cells) {
+    if (cell.profile.empty() && std::ranges::count(spans, span_text(cell)) == 0)
+      spans.push_back(span_text(cell));
+  }
+  if (!spans.empty()) table.footnotes.push_back("the figures are of " + first_few(spans, 3));
+}
+
 // Whether metric_table() shows the metric with this index in SweepPlan::metrics.
 bool is_worth_showing(const SweepResult& result, std::size_t index) {
   const SweepPlan& plan = result.plan();
@@ -347,17 +357,17 @@ std::string standing_of(const SweepResult& result) {
                                                                                 : "NOT AS EXPECTED";
 }
 
-std::string subject_of(const SweepClaim& claim, const SweepPlan& plan) {
+std::string subject_of(const CellClaim& claim, const SweepPlan& plan) {
   if (!claim.cell) return claim.kind == ClaimKind::kept_failure ? "corpus" : "sweep";
-  const SweepCell& cell = plan.cells[*claim.cell];
+  const CellSpec& cell = plan.cells[*claim.cell];
   return joined({cell.file, grid_label(plan.axis_names, cell.values)}, " ");
 }
 
-bool is_counted_violation(const SweepClaim& claim) {
+bool is_counted_violation(const CellClaim& claim) {
   return verdict_of(claim) == Verdict::violated && claim.example;
 }
 
-bool is_left_by_violations(const SweepClaim& claim, const SweepResult& result) {
+bool is_left_by_violations(const CellClaim& claim, const SweepResult& result) {
   return claim.cell && claim.why->code == "claim_not_judged" &&
          result.totals().cells[*claim.cell].violated > 0;
 }
@@ -404,7 +414,7 @@ ResultTable safety_map(const SweepResult& result) {
 
 std::vector<Note> notes_of_cells(const SweepPlan& plan) {
   std::vector<LabelledNotes> notes;
-  for (const SweepCell& cell : plan.cells) {
+  for (const CellSpec& cell : plan.cells) {
     // Each label takes a pass over all cells, and most cells have no note that needs one.
     notes.push_back({cell.notes.empty() ? "" : cell_label(plan, cell), cell.notes});
   }
@@ -450,7 +460,7 @@ std::string faults_text(const SweepResult& result) {
   for (const FaultCount& each : kinds)
     counts.push_back(formatted("{} {}", each.kind, with_commas(each.count)));
   if (result.plan().has_random_faults()) {
-    const bool has_own = std::ranges::any_of(result.plan().cells, &SweepCell::has_own_faults);
+    const bool has_own = std::ranges::any_of(result.plan().cells, &CellSpec::has_own_faults);
     return formatted("{}drawn from the profile {} (off: --profile none): {}",
                      has_own ? "the scenario's own, and others " : "", profile_name(result.plan()),
                      counts.empty() ? "none" : first_few(counts));
@@ -469,7 +479,7 @@ std::string extremes_sentence(const SweepResult& result) {
   const auto [lowest, highest] = std::ranges::minmax_element(
       grid.cells, {}, [](const GridTable::Cell& cell) { return cell.values[0].value; });
   const auto value = [&](const GridTable::Cell& cell) {
-    return metric_words(metric.unit, cell.values[0].value, 1 << fine_bits);
+    return estimate_words(metric.unit, cell.values[0]);
   };
   if (lowest->values[0].value == highest->values[0].value)
     return formatted("{} is {} in every cell that has a value.", metric.name, value(*lowest));
@@ -532,8 +542,10 @@ ResultTable outage_table(const CellTotals& totals) {
   return table;
 }
 
-ResultRow metric_columns(const SweepPlan& plan, const CellTotals& cell) {
-  ResultRow row;
+ResultRow metric_columns(const SweepResult& result, std::size_t index) {
+  const SweepPlan& plan = result.plan();
+  const CellTotals& cell = result.totals().cells[index];
+  ResultRow row = span_columns(plan.cells[index]);
   for (std::size_t i = 0; i < plan.metrics.size(); ++i) {
     const Metric& metric = plan.metrics[i];
     row.push_back(
@@ -546,7 +558,7 @@ ResultTable cell_data(const SweepResult& result) {
   const SweepPlan& plan = result.plan();
   ResultTable table;
   for (std::size_t i = 0; i < plan.cells.size(); ++i) {
-    const SweepCell& cell = plan.cells[i];
+    const CellSpec& cell = plan.cells[i];
     const CellTotals& sum = result.totals().cells[i];
     const Requests& requests = sum.metrics.requests;
     const Interval rate = failure_probability(sum.violated, sum.conclusive_runs());
@@ -576,7 +588,7 @@ ResultTable cell_data(const SweepResult& result) {
                            {"recovery_p50_ns", recovery({1, 2})},
                            {"recovery_p99_ns", recovery({99, 100})},
                            {"digest", cell.digest}});
-    std::ranges::move(metric_columns(plan, sum), std::back_inserter(row));
+    std::ranges::move(metric_columns(result, i), std::back_inserter(row));
     table.rows.push_back(std::move(row));
   }
   return table;
@@ -595,6 +607,7 @@ ResultTable cell_table(const SweepResult& result, std::optional<std::size_t> ful
   if (has_backlog)
     table.footnotes.emplace_back(
         "the latencies omit most open requests; a large share of them is a sign of overload");
+  if (!grid.metrics.empty()) add_span(result.plan(), table);
   return table;
 }
 
@@ -615,6 +628,7 @@ ResultTable metric_table(const SweepResult& result, std::size_t max_cells) {
     }
   }
   table.add_caveats_of_cells();
+  if (!table.rows.empty()) add_span(plan, table);
   return table;
 }
 

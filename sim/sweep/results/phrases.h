@@ -22,11 +22,11 @@ std::string headline_claim(const SweepResult& result);
 // code, such as "as expected". It is empty if there is no need.
 std::string standing_of(const SweepResult& result);
 // Returns the file and the cell to which a claim belongs, or "corpus" or "sweep".
-std::string subject_of(const SweepClaim& claim, const SweepPlan& plan);
+std::string subject_of(const CellClaim& claim, const SweepPlan& plan);
 // Whether SweepTotals::kinds has the failure that has broken this claim.
-bool is_counted_violation(const SweepClaim& claim);
+bool is_counted_violation(const CellClaim& claim);
 // Whether a claim lacks runs in a cell with violations, which end their runs early.
-bool is_left_by_violations(const SweepClaim& claim, const SweepResult& result);
+bool is_left_by_violations(const CellClaim& claim, const SweepResult& result);
 // Says how many of the held or violated runs have this failure: "12 of 10,000 runs (95 % interval
 // 0.06 % to 0.21 %)". A grid gets no interval.
 std::string failure_share_text(const FailureKind& kind, const SweepResult& result);
@@ -62,7 +62,7 @@ ResultTable cell_table(const SweepResult& result, std::optional<std::size_t> ful
 // that asks for metrics gets no rows, because cell_table() has them.
 ResultTable metric_table(const SweepResult& result, std::size_t max_cells);
 // Returns a column for each metric of the plan.
-ResultRow metric_columns(const SweepPlan& plan, const CellTotals& cell);
+ResultRow metric_columns(const SweepResult& result, std::size_t index);
 // Says how far a sweep came and why it stopped: "40 of 100: time ran out". Returns an empty string
 // if it ended because all runs were done.
 std::string early_stop_text(const SweepPart& part);

@@ -60,7 +60,7 @@ bool shrink_failure(FailureKind& kind, const LoadedPlan& loaded, const Scenario&
                     WorkerPool& pool, const ResultDirectory& directory) {
   RunCounter counter("shrinking " + kind.property);
   ShrinkOptions shrinking{.budget = shrink_budget(failing, options),
-                          .user_scenario = &loaded.scenarios[kind.cell]};
+                          .user_scenario = &loaded.cells[kind.cell].scenario};
   if (options.engine.display != nullptr) shrinking.progress = [&] { counter.count(); };
   const ShrinkResult shrunk = shrink(failing, recorded.outcome, shrinking, pool);
   if (!shrunk.reproduced && shrunk.is_complete()) return true;
@@ -86,7 +86,7 @@ struct FailingSeed {
 std::optional<FailingSeed> record_failure(const LoadedPlan& loaded, const FailureKind& kind,
                                           const ResultDirectory& directory) try {
   const GracePeriod grace;
-  Scenario scenario = loaded.scenario(kind.cell, kind.first.seed, kind.first.variant);
+  Scenario scenario = loaded.cells[kind.cell].scenario_of(kind.first.seed, kind.first.variant);
   RecordedRun recorded =
       record_run(scenario, failure_options(loaded.plan), directory, failure_folder(kind) + "/");
   return FailingSeed{std::move(scenario), std::move(recorded)};
@@ -120,7 +120,7 @@ void write_failures(const LoadedPlan& loaded, SweepTotals& totals,
 }
 
 std::string resolved_scenario(const LoadedPlan& loaded) {
-  return loaded.plan.is_single_scenario() ? resolved_json(loaded.scenarios[0]) : "";
+  return loaded.plan.is_single_scenario() ? resolved_json(loaded.cells[0].scenario) : "";
 }
 
 SweepPart new_part(const LoadedPlan& loaded, const Shard& shard) {
@@ -139,7 +139,7 @@ std::vector<CorpusCase> replay_corpus_of_sweep(const Corpus& corpus, const Sweep
     const auto replayed = std::ranges::find(cases, entry.file, &CorpusCase::file);
     if (replayed == cases.end() || !entry.repro.scenario.any_has(Ability::configuration_files))
       continue;
-    const auto cell = std::ranges::find(plan.cells, entry.repro.scenario.name, &SweepCell::name);
+    const auto cell = std::ranges::find(plan.cells, entry.repro.scenario.name, &CellSpec::name);
     replayed->servers = (cell == plan.cells.end() ? plan.cells.front() : *cell).file;
   }
   return cases;
@@ -190,7 +190,7 @@ RecordedSweep record_sweep(const LoadedPlan& loaded, const Corpus& corpus,
   SweepLog sweep_log(directory, part, checkpoint);
   try {
     if (part.shard.index == 1) part.corpus = replay_corpus_of_sweep(corpus, loaded.plan);
-    std::vector<SweepRow> uncounted = run_sweep(loaded, options.engine, pool, part, sweep_log);
+    std::vector<RunRow> uncounted = run_sweep(loaded, options.engine, pool, part, sweep_log);
     sweep_log.close();
     const std::string manifest = manifest_json(options.command_line, wall_milliseconds() - begun);
     return {write_result(loaded, part, options, manifest, pool, directory), std::move(uncounted)};

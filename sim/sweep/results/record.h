@@ -23,7 +23,7 @@ struct SweepRecordOptions {
 
 struct RecordedSweep {
   SweepPart part;
-  std::vector<SweepRow> uncounted_failures;  // See run_sweep().
+  std::vector<RunRow> uncounted_failures;  // See run_sweep().
 };
 
 // Replays the corpus, runs the sweep from the checkpoint if there is one, and commits the

@@ -5,7 +5,7 @@
 
 #include "sim/base/cancellation.h"
 #include "sim/base/escape.h"
-#include "sim/output/files/invocation.h"
+#include "sim/base/invocation.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/story/fault_wording.h"
 #include "sim/output/story/story.h"

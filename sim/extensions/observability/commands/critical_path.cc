@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
+#include "sim/base/invocation.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/command/show_result.h"
 #include "sim/extensions/observability/commands/traced.h"
 #include "sim/extensions/observability/tracing/critical_path.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/text/names.h"
 
 namespace ballast {

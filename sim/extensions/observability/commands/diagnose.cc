@@ -1,6 +1,7 @@
 // `ballast diagnose`: ranks the likely causes of an incident, and confirms them with reruns.
 #include <algorithm>
 
+#include "sim/base/invocation.h"
 #include "sim/base/parse.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
@@ -12,7 +13,6 @@
 #include "sim/extensions/observability/diagnosis/collector.h"
 #include "sim/extensions/observability/diagnosis/overload.h"
 #include "sim/extensions/observability/diagnosis/reruns.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/requests.h"
 #include "sim/replay/commands/rerun.h"
 #include "sim/trials/interval.h"
@@ -53,7 +53,7 @@ struct Report {
 
   bool has_tests() const { return reruns && !reruns->tests.empty(); }
 
-  bool has_test(bool FaultTest::* role) const {
+  bool has_test(bool FaultTest::*role) const {
     return reruns && std::ranges::any_of(reruns->tests, role);
   }
 

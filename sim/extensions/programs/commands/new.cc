@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "sim/base/embedded.h"
+#include "sim/base/invocation.h"
 #include "sim/base/json_writer.h"
 #include "sim/base/text.h"
 #include "sim/cli/commands.h"
@@ -12,7 +13,6 @@
 #include "sim/extensions/programs/commands/consent.h"
 #include "sim/extensions/programs/dialect.h"
 #include "sim/extensions/programs/servers/site.h"
-#include "sim/output/files/invocation.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
 

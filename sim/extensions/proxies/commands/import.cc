@@ -6,13 +6,13 @@
 #include <filesystem>
 
 #include "sim/base/escape.h"
+#include "sim/base/invocation.h"
 #include "sim/base/parse.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/cli/commands.h"
 #include "sim/command/show_result.h"
 #include "sim/extensions/proxies/import/import.h"
-#include "sim/output/files/invocation.h"
 #include "sim/output/files/output.h"
 #include "sim/scenario/recording_file.h"
 
@@ -246,7 +246,9 @@ class ProxyLoader final : public ScenarioLoader {
   // The notes of an imported scenario list the directives that were not taken, and the assumptions.
   Scenario load(ScenarioOptions options, std::vector<std::string>* varied_paths) override;
   void drop_arrivals(Scenario& scenario) const override;
-  bool has_real() const override { return arguments_.has("--real"); }
+  bool has_real() const override {
+    return arguments_.declares("--real") && arguments_.has("--real");
+  }
   std::vector<Scenario> load_with_real(const ScenarioOptions& given) override;
 
  private:

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "sim/run/claim.h"
-#include "sim/sweep/plan.h"
+#include "sim/trials/cell_plan.h"
 
 namespace ballast {
 

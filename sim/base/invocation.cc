@@ -1,4 +1,4 @@
-#include "sim/output/files/invocation.h"
+#include "sim/base/invocation.h"
 
 #include <filesystem>
 

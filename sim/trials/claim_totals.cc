@@ -1,4 +1,4 @@
-#include "sim/sweep/claim_totals.h"
+#include "sim/trials/claim_totals.h"
 
 #include <algorithm>
 #include <tuple>

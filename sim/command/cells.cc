@@ -1,0 +1,89 @@
+#include "sim/command/cells.h"
+
+#include <algorithm>
+
+#include "sim/base/text.h"
+#include "sim/command/load.h"
+#include "sim/command/metric_options.h"
+
+namespace ballast {
+namespace {
+
+// Calls `take` for each side that leaves the key open and lacks the `special` default, if another
+// such side has it. `take` returns the new value as --set takes it.
+void share(std::span<CellPlan> sides, const std::string& path, bool OpenKeys::*key,
+           const auto& is_special, const auto& take) {
+  const auto has_it = [&](const CellPlan& side) {
+    return side.scenario.open_keys.*key && is_special(side.scenario);
+  };
+  if (std::ranges::none_of(sides, has_it)) return;
+  for (CellPlan& side : sides) {
+    Scenario& scenario = side.scenario;
+    if (!(scenario.open_keys.*key) || has_it(side)) continue;
+    const std::string value = take(scenario);
+    side.note_setting(path, value);
+    scenario.notes.push_back(setting_note(
+        "default_shared", path, formatted("is {} here too, as by default on another side", value)));
+  }
+}
+
+}  // namespace
+
+CellPlan cell_of(const ScenarioOptions& options, Scenario scenario) {
+  CellPlan cell{{}, std::move(scenario)};
+  cell.spec.file = options.file;
+  cell.spec.arguments = scenario_words(options);
+  if (!options.profile.empty() && options.profile != "none")
+    cell.profile = require_profile(options.profile);
+  return cell;
+}
+
+std::vector<Scenario> scenarios_of(std::span<const CellPlan> cells) {
+  std::vector<Scenario> scenarios;
+  for (const CellPlan& each : cells) scenarios.push_back(each.scenario);
+  return scenarios;
+}
+
+std::vector<Metric> ask_of_cells(std::span<CellPlan> cells, const std::string& metrics,
+                                 const std::vector<std::string>& bounds) {
+  if (metrics.empty() && bounds.empty()) return {};
+  const std::vector<Scenario> scenarios = scenarios_of(cells);
+  const std::vector<Requirement> required = parse_requirements("--require", bounds, scenarios);
+  const std::vector<Metric> asked = parse_metrics(metrics, scenarios);
+  for (CellPlan& cell : cells) {
+    ask_for_metrics(cell.scenario, asked);
+    require_bounds(cell.scenario, required);
+    std::vector<std::string>& arguments = cell.spec.arguments;
+    for (const Metric& each : asked) {
+      if (changes_workload(each)) arguments.insert(arguments.end(), {"--metrics", each.name});
+    }
+  }
+  return asked;
+}
+
+void share_defaults(std::span<CellPlan> sides) {
+  share(
+      sides, "network.transport", &OpenKeys::transport,
+      [](const Scenario& s) { return s.network.transport == Transport::tcp; },
+      [](Scenario& s) {
+        return std::string(name_of(s.network.transport.emplace(Transport::tcp)));
+      });
+  share(
+      sides, "workload.retry_after", &OpenKeys::retry_after,
+      [](const Scenario& s) { return !s.workload->retry_after; },
+      [](Scenario& s) {
+        s.workload->retry_after.reset();
+        return "null";
+      });
+  Duration longest;
+  for (const CellPlan& side : sides) {
+    if (side.scenario.open_keys.duration) longest = std::max(longest, side.scenario.duration);
+  }
+  share(
+      sides, "duration", &OpenKeys::duration,
+      [&](const Scenario& s) { return s.duration == longest; },
+      [&](Scenario& s) { return to_text(s.duration = longest); });
+  for (CellPlan& side : sides) side.describe();
+}
+
+}  // namespace ballast
