@@ -166,9 +166,6 @@ def main():
         paths = files_for(kind, options)
         try:
             style.save(draw(kind, results, options), paths)
-            if kind == "curve" and not options.out:  # The page shows this one on a phone.
-                paths += style.save(curve.picture(results, options.metrics, narrow=True),
-                                    [os.path.join(os.path.dirname(paths[0]), "curve-narrow.svg")])
         except data.NoData as why:
             missing.append(str(why))
             continue

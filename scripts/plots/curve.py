@@ -10,46 +10,84 @@ from data import NoData, as_label, metrics_of
 GREY = "#555555"
 # These panels go on into overload, where no latency is steady.
 AGAINST_LOAD = ("throughput", "failed")
+# They end at this multiple of a line's heaviest load that is no overload.
+FARTHEST = 2.2
 # If the capacities differ by more than this factor, a linear axis squeezes the slower lines.
 WIDE = 3
+# A picture below this width in inches has a short legend, and smaller marks.
+SMALL_INCHES = 4.5
 STAR = {"linestyle": "none", "marker": "*", "markersize": 14, "markeredgecolor": "white",
         "markeredgewidth": 0.6, "zorder": 3}
 
 
+def load_of(point: dict[str, float]) -> float:
+    return point["offered"] or point["clients"]
+
+
+def shown_points(line: dict, name: str) -> list[dict]:
+    steady = [point for point in line["points"] if not point["overloaded"]]
+    if name not in AGAINST_LOAD:
+        return steady
+    overloads = [load_of(point) for point in line["points"] if point["overloaded"]]
+    end = max(FARTHEST * max(map(load_of, steady), default=0), min(overloads, default=0))
+    return [point for point in line["points"] if load_of(point) <= end]
+
+
+def label_of(line: dict) -> str:
+    if not line["saturated"]:
+        return as_label(line["label"])
+    is_limit = line["capacity_high"] and not line["capacity_low"]
+    rate = style.amount(line["capacity_high" if is_limit else "capacity"], "number")
+    return f"{as_label(line['label'])}, {'at most' if is_limit else 'up to'} {rate}/s"
+
+
 def draw_line(ax, line, name, look):
     """Returns the values that it has drawn."""
-    points = [(point, metrics_of(point)) for point in line["points"]
-              if name in AGAINST_LOAD or not point["overloaded"]]
+    points = [(point, metrics_of(point)) for point in shown_points(line, name)]
     points = [(point, own) for point, own in points if name in own]
-    x = [point["offered"] or point["clients"] if name in AGAINST_LOAD else own["throughput"].value
-         for point, own in points]
+    x = [load_of(point) if name in AGAINST_LOAD else point["throughput"]["value"]
+         for point, _ in points]
     values = [own[name] for _, own in points]
-    rate = style.amount(line["capacity"], "number")
-    capacity = f", up to {rate}/s" if line["saturated"] else ""
-    ax.plot(x, [m.value for m in values], label=as_label(line["label"]) + capacity, **look)
+    ax.plot(x, [m.value for m in values], label=label_of(line), **look)
+    if name not in AGAINST_LOAD:
+        style.mark_doubts(ax, [(at, m.value, m.doubt) for at, m in zip(x, values)], look["color"])
     # The values set the scale, and the frame cuts off a huge interval.
     beyond_frame = 1e6 * max((m.value for m in values), default=0)
-    band = [*zip(x, (m.low for m in values)),
-            *reversed([*zip(x, (min(m.high, beyond_frame) for m in values))])]
-    if band:
+    ends = [(at, m.low, min(m.high, beyond_frame)) for at, m in zip(x, values) if not m.doubt]
+    if ends:
+        band = [(at, low) for at, low, _ in ends] + [(at, high) for at, _, high in reversed(ends)]
         ax.add_collection(PolyCollection([band], color=look["color"], alpha=0.15, linewidth=0),
                           autolim=False)
-    failing = [(at, own[name].value) for at, (_, own) in zip(x, points) if own["failed"].value]
+    failing = [(at, own[name].value) for at, (point, own) in zip(x, points)
+               if point["failed"]["value"]]
     if failing and name != "failed":
-        ax.plot(*zip(*failing), linestyle="none", marker="o", markersize=9, fillstyle="none",
-                color=look["color"])
+        ring = {"linestyle": "none", "marker": "o", "markersize": 9, "fillstyle": "none"}
+        ax.plot(*zip(*failing), color=look["color"], **ring)
+        ax.plot([], [], color=GREY, label="some requests failed", **ring)
     if line["saturated"] and name not in AGAINST_LOAD:
         ax.axvline(line["capacity"], color=look["color"], linestyle=":", linewidth=1)
     return values
 
 
-def mark_confirmed(ax, line, name, colour):
-    """Stars the point of the load that the headline promises."""
-    if confirmation := line.get("confirmation"):
-        metric = metrics_of(confirmation).get(name)
-        at = line["within_objective"] if name in AGAINST_LOAD else confirmation.get("throughput")
-        if metric and at and not (name in AGAINST_LOAD and line["points"][0]["clients"]):
-            ax.plot(at, metric.value, color=colour, **STAR)
+def mark_confirmed(ax, line, name, colour, rank):
+    """Stars the point of the load that the headline promises. `rank` keeps the labels apart."""
+    confirmation = line["confirmation"] or {}
+    metric = metrics_of(confirmation).get(name)
+    at = confirmation.get("offered" if name in AGAINST_LOAD else "throughput")
+    if not metric or not at:
+        return
+    ax.plot(at, metric.value, color=colour, **STAR)
+    ax.annotate(f"{style.amount(line['within_objective'], 'number')}/s", (at, metric.value),
+                xytext=(2, -14 - 9 * (rank % 3)), textcoords="offset points", color=colour,
+                fontsize=8).set_in_layout(False)
+
+
+def draw_objective(ax, objective: dict, unit: str) -> None:
+    bound = objective["bound"] / (1e9 if unit == "duration" else 1)
+    ax.axhline(bound, color=GREY, linestyle="--", linewidth=0.9)
+    ax.annotate(f"objective {style.amount(bound, unit)}", (0, bound), xytext=(3, 2), fontsize=8,
+                xycoords=("axes fraction", "data"), textcoords="offset points", color=GREY,
+                va="bottom")
 
 
 def draw_baselines(ax, results, name):
@@ -59,7 +97,8 @@ def draw_baselines(ax, results, name):
         own = each.metrics
         if name in own and name not in AGAINST_LOAD and "throughput" in own:
             ax.plot(own["throughput"].value, own[name].value, linestyle="none", marker=marker,
-                    markersize=7, color="black", label=each.label)
+                    markersize=7, color="black",
+                    label=": ".join(filter(None, [each.label, own[name].doubt])))
             values.append(own[name])
     return values
 
@@ -68,16 +107,17 @@ def draw_panel(ax, results, lines, name):
     values = [m for line, colour, marker in zip(lines, style.COLOURS, style.MARKERS)
               for m in draw_line(ax, line, name, {"color": colour, "marker": marker})]
     values += draw_baselines(ax, results, name)
-    for line, colour in zip(lines, style.COLOURS):
-        mark_confirmed(ax, line, name, colour)
+    ranks = sorted(range(len(lines)), key=lambda i: lines[i]["within_objective"] or 0)
+    for i, line in enumerate(lines):
+        mark_confirmed(ax, line, name, style.COLOURS[i], ranks.index(i))
     unit = values[0].unit if values else "number"
-    objective = results.curve.get("objective")
-    if objective and objective["metric"] == name:
-        ax.axhline(objective["bound"] / (1e9 if unit == "duration" else 1), color=GREY,
-                   linestyle="--", linewidth=0.9, label="objective")
+    for objective in results.curve["objectives"]:
+        if objective["metric"] == name:
+            draw_objective(ax, objective, unit)
     if unit == "duration" and all(m.value > 0 for m in values):
         ax.set_yscale("log")
-        style.log_time(ax.yaxis)
+        ax.margins(y=0.1)
+        style.log_time(ax.yaxis, few_ticks=is_small(ax.figure))
     else:
         ax.set_ylim(0, 1.06 * ax.get_ylim()[1])
         ax.yaxis.set_major_formatter(lambda v, _: style.amount(v, unit) if v else "0")
@@ -94,44 +134,54 @@ def draw_panel(ax, results, lines, name):
                   "clients" if lines[0]["points"][0]["clients"] else "requests offered per second")
 
 
-def legend(fig, axes, lines):
-    points = [point for line in lines for point in line["points"]]
+def is_small(fig) -> bool:
+    return bool(fig.get_figwidth() < SMALL_INCHES)
+
+
+def explain_marks(ax, lines: list[dict]) -> None:
     if any(line["saturated"] for line in lines):
-        axes[-1].plot([], [], linestyle=":", linewidth=1, label="capacity", color=GREY)
-    if any(point["failed"]["value"] for point in points):
-        axes[-1].plot([], [], linestyle="none", marker="o", markersize=9, fillstyle="none",
-                      label="some requests failed", color=GREY)
-    if any(point["throughput"]["runs"] > 1 for point in points):
-        axes[-1].fill([], [], color=GREY, alpha=0.15, linewidth=0, label="95 % interval")
-    if any(line.get("confirmation") for line in lines):
-        axes[-1].plot([], [], color=GREY, label="confirmed load", **STAR)
+        ax.plot([], [], linestyle=":", linewidth=1, label="capacity", color=GREY)
+    if any(point["throughput"]["runs"] > 1 for line in lines for point in line["points"]):
+        ax.fill([], [], color=GREY, alpha=0.15, linewidth=0, label="95 % interval")
+    if any(line["confirmation"] for line in lines):
+        ax.plot([], [], color=GREY, label="confirmed load", **STAR)
+
+
+def legend(fig, axes, lines):
+    """Names the lines, and then the marks. A small picture leaves the obvious ones to a caption."""
+    if not is_small(fig):
+        explain_marks(axes[-1], lines)
     entries = {label: handle for ax in axes
                for handle, label in zip(*ax.get_legend_handles_labels())}
-    fitting = int(fig.get_figwidth() * 15) // (max(map(len, entries)) + 8)
-    columns = max(1, min(len(entries), fitting))
-    fig.legend(entries.values(), entries.keys(), loc="lower center", ncol=columns)
-    bottom = (0.1 + 0.21 * -(-len(entries) // columns)) / fig.get_figheight()
+    labels = sorted(entries, key=lambda label: label not in map(label_of, lines))
+    size, per_inch, row = (6.5, 20, 0.13) if is_small(fig) else (8, 15, 0.21)
+    fitting = int(fig.get_figwidth() * per_inch) // (max(map(len, labels)) + 7)
+    columns = max(1, min(len(labels), fitting))
+    fig.legend([entries[label] for label in labels], labels, loc="lower center", ncol=columns,
+               fontsize=size, borderaxespad=0.1, labelspacing=0.3, columnspacing=1, markerscale=0.9)
+    bottom = row * (0.3 + -(-len(labels) // columns)) / fig.get_figheight()
     if bottom > 0.7:
         raise NoData("curve: the legend leaves no room for the lines; choose a larger --size")
     fig.get_layout_engine().set(rect=(0, bottom, 1, 1 - bottom))
 
 
-def picture(results, wanted=None, narrow=False):
+def picture(results, wanted=None):
     summary = results.curve
     lines = [line for line in summary.get("lines", []) if line["capacity"]]
     if not lines:
         raise NoData("curve: takes the results of `ballast curve`, with a load that was sustained")
     if len(lines) > style.MAX_LINES:
         raise NoData(f"curve: {len(lines)} lines are more than {style.MAX_LINES}")
-    names = list(dict.fromkeys([*(wanted or results.asked), "throughput"]))
-    rows = len(names) if narrow else -(-len(names) // 3)
-    size = (style.PHONE_INCHES, 2 + 2.3 * rows) if narrow else (11, 1.2 + 3.2 * rows)
-    fig, grid = style.figure(rows, -(-len(names) // rows), squeeze=False, figsize=size)
+    names = list(dict.fromkeys(wanted or summary["panels"]))
+    rows = -(-len(names) // 3)
+    columns = -(-len(names) // rows)
+    fig, grid = style.figure(rows, columns, squeeze=False,
+                             figsize=(max(6, 11 * columns / 3), 1.2 + 3.2 * rows))
     for ax, name in zip(grid.flat, names):
         draw_panel(ax, results, lines, name)
     for ax in grid.flat[len(names):]:
         ax.remove()
     legend(fig, grid.flat[:len(names)], lines)
-    title = f"{results.title} ({as_label(summary['method'])})"
-    style.set_title(fig, textwrap.shorten(title, 130, placeholder=" ..."))
+    method = "" if is_small(fig) else f" ({as_label(summary['method'])})"
+    style.set_title(fig, textwrap.shorten(results.title + method, 130, placeholder=" ..."))
     return fig

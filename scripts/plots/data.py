@@ -1,4 +1,4 @@
-"""Reads what `ballast run`, `sweep` and `compare` wrote."""
+"""Reads what `ballast run`, `sweep`, `compare`, `frontier` and `curve` wrote."""
 import csv
 import io
 import itertools
@@ -8,9 +8,13 @@ import os
 import pathlib
 import re
 from dataclasses import dataclass, field, replace
+from typing import Any
 
 NO_NUMBER = (None, "", "failed")
 FEW_OPEN = 0.01  # every run ends with some open requests; a larger share may be a backlog
+
+LOWER_LIMIT = "lower limit"
+NOT_SETTLED = "not settled"
 
 UNITS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0, "d": 86400.0}
 
@@ -88,6 +92,7 @@ class Metric:
     high: float            # infinite if the runs give no upper end
     unit: str              # count, duration, number or share
     unclear: bool = False  # a comparison found no significant difference from its first value
+    doubt: str = ""        # LOWER_LIMIT or NOT_SETTLED if the value is no estimate
 
     @classmethod
     def exact(cls, value, unit):
@@ -104,6 +109,12 @@ def failed_latencies_of(row: dict[str, object]) -> dict[str, float | None]:
             for key, each in row.items() if isinstance(each, dict) and each.get("failed") is True}
 
 
+def doubt_of(figure: dict[str, object]) -> str:
+    if figure.get("settled") is False:
+        return NOT_SETTLED if figure["low"] is None else LOWER_LIMIT
+    return LOWER_LIMIT if figure.get("limited_runs") else ""
+
+
 def metrics_of(row):
     """{name: Metric} for the members of a row of summary.json that are metrics with a value."""
     found = {}
@@ -111,8 +122,11 @@ def metrics_of(row):
         if isinstance(each, dict) and each.get("value") is not None:
             scale, name = (1e9, key.removesuffix("_ns")) if each["unit"] == "duration" else (1, key)
             value, low, high = each["value"], each.get("low"), each.get("high")
+            if each.get("settled") is False and low is not None:
+                value = low  # The tables show this limit too.
             ends = (value, value) if low is None else (low, math.inf if high is None else high)
-            found[as_label(name)] = Metric(*(end / scale for end in (value, *ends)), each["unit"])
+            found[as_label(name)] = Metric(*(end / scale for end in (value, *ends)), each["unit"],
+                                           doubt=doubt_of(each))
     return found
 
 
@@ -164,7 +178,11 @@ class Series:
                     self.failed_latencies.setdefault(name, None)
                 else:
                     self.metrics[name] = Metric.exact(up_to, "duration")
+                    self.metrics[name].doubt = NOT_SETTLED * bool(self.doubt_of("p50"))
                 return
+
+    def doubt_of(self, name: str) -> str:
+        return self.metrics[name].doubt if name in self.metrics else ""
 
     def column(self, name):
         """A column of grid.csv such as p99_ns. It is NaN if it is empty or has failed."""
@@ -268,6 +286,7 @@ def read_run(path):
         unfinished=summary["operations"]["open"] / max(1, summary["operations"]["invoked"]))
     series.add_metrics({
         key: {"value": value, "failed": value is None,
+              "limited_runs": key in summary.get("lower_limits", []),
               "of_successes": summary["metrics"].get(key.removesuffix("_ns") + "{outcome:ok}_ns"),
               "unit": "duration" if key.endswith("_ns") else
               "share" if key in summary.get("shares", []) else "number"}
@@ -310,6 +329,21 @@ def read_choice(path, summary):
                    [as_label(axis) for axis in paths], is_choice=True,
                    confidence=confidence_of(summary), warning=as_label(first_warning(summary)),
                    asked=summary["asked_metrics"])
+
+
+def read_frontier(path: str, summary: dict[str, Any]) -> Results:
+    axis = as_label(summary["path"])
+    series = []
+    for row in summary["values"]:
+        values = {axis: as_label(row["of"])}
+        series.append(Series(label_of(values), [], [], values=values, failed=row["failed_share"],
+                             unfinished=row["open_share"] or 0,
+                             is_chosen=row["of"] == summary.get("holds_at")))
+        series[-1].add_metrics(row)
+        series[-1].metrics["violated"] = Metric.exact(row["violated"] / row["runs"], "share")
+    return Results(path, as_label(summary["scenario"]), "seeds " + summary["seeds"], series, [axis],
+                   is_choice=True, warning=as_label(first_warning(summary)),
+                   asked=["violated", *summary["asked_metrics"]])
 
 
 def confidence_of(summary):
@@ -416,6 +450,8 @@ def read(path):
             return read_comparison(path, summary)
         if "choice" in summary:
             return read_choice(path, summary)
+        if "path" in summary:
+            return read_frontier(path, summary)
     raise NoData(f"{path}: neither a run nor a sweep wrote this: no metrics.csv and no runs.csv")
 
 
@@ -474,7 +510,7 @@ def curves_together(all_results):
         raise NoData("curves of open and of closed loops cannot share a picture; draw them alone")
     lines = [line | {"label": f"{results.name}: " * (len(curves) > 1) + line["label"]}
              # The picture has the objective of the first curve, and no stars for another one.
-             | ({} if results.curve.get("objective") == curves[0].curve.get("objective")
+             | ({} if results.curve["objectives"] == curves[0].curve["objectives"]
                 else {"confirmation": None})
              for results in curves for line in results.curve["lines"]]
     return replace(curves[0], curve=curves[0].curve | {"lines": lines},

@@ -24,6 +24,8 @@ def tradeoff(results):
                         yerr=[[abs(float(c.cell[f"{rate}_{end}"] or c.cell[rate]) - c.column(rate))
                                for c in cells] for end in ("low", "high")], elinewidth=0.8,
                         label=name, color=style.COLOURS[i], marker=style.MARKERS[i])
+            style.mark_doubts(ax, [(c.column(f"{time}_ns") / 1e9, c.column(rate), c.doubt_of(time))
+                                   for c in cells], style.COLOURS[i])
         style.log_time(ax.xaxis)
         ax.set(xlabel=across, ylabel=upwards)
     axes[0].set_yscale("symlog", linthresh=1, linscale=0.4)  # a good detector reaches 0

@@ -3,7 +3,7 @@ import numpy as np
 
 import multiples
 import style
-from data import Metric, NoData, natural, number, plain
+from data import NOT_SETTLED, Metric, NoData, natural, number, plain
 
 MAX_ROWS = 100  # of bars or boxes
 BEST_MARK = "#D55E00"  # This colour stands out from all those of the heat map.
@@ -45,6 +45,8 @@ def draw_latency(ax, lines, place):
             y = [s.column(name) / 1e9 for s in line.cells]
             ax.plot(x, y, linestyle=dashes, label=line.label if dashes == "-" else None,
                     **line.look)
+            doubts = [s.doubt_of(name.removesuffix("_ns")) and NOT_SETTLED for s in line.cells]
+            style.mark_doubts(ax, zip(x, y, doubts), line.look["color"])
             low = [min(s.of_runs(name), default=np.nan) / 1e9 for s in line.cells]
             high = [np.nan if s.failed_runs(name) else max(s.of_runs(name), default=np.nan) / 1e9
                     for s in line.cells]
@@ -188,11 +190,13 @@ def draw_heat(ax, cells, name, ticks, norm):
         if not (metric := heat_metric(cell, name)):
             continue
         table[y, x] = metric.value
-        if table.size <= 120:
+        if table.size > 120:
+            style.mark_doubts(ax, [(x, y, metric.doubt)], "black")
+        else:
             losses = cell.failures().replace(" at the end", "").split(", ") * (name != "failed")
             red, green, blue, _ = style.plt.get_cmap()(norm(metric.value))
             is_light = 0.299 * red + 0.587 * green + 0.114 * blue > 0.55  # luma, as in BT.601
-            ax.text(x, y, "\n".join([style.amount(metric.value, metric.unit), *losses]).strip(),
+            ax.text(x, y, "\n".join([style.value_text(metric), *losses]).strip(),
                     ha="center", va="center", fontsize=7, color="black" if is_light else "white")
     image = ax.imshow(table, norm=norm, aspect="auto", origin="lower")
     ax.grid(False)
@@ -238,7 +242,7 @@ def heat(results, wanted=None):
         bar.ax.axhline(metric.value, color=BEST_MARK, linewidth=2)
     if levels:
         fig.supxlabel("Marked on the scale: " + "; ".join(
-            f"{each.label}, {style.amount(metric.value, metric.unit)}" for each, metric in levels),
+            f"{each.label}, {style.value_text(metric)}" for each, metric in levels),
             x=0.01, ha="left", fontsize=8, color=BEST_MARK, wrap=True)
     marks = {label: handle for ax in used for handle, label in zip(*ax.get_legend_handles_labels())}
     if marks:

@@ -105,16 +105,16 @@ def rows_of_values(results, wanted, what):
         ax.set_title(style.heading(name))
         values = [s.metrics.get(name) for s in series]
         for row, m in enumerate(values):
-            ax.annotate(style.amount(m.value, m.unit) if m else why_missing(series[row], name),
+            ax.annotate(style.value_text(m) if m else why_missing(series[row], name),
                         (1.02, row), va="center",
                         xycoords=("axes fraction", "data"), fontsize=8)
             if m:
                 untested = results.varied and (row == 0 or name == "open")
                 colour = "#555555" if untested else style.COLOURS[0]
                 reach = [[each] for each in m.reach(top=2 * highest(values))]
-                ax.errorbar(m.value, row, xerr=reach, color=colour, marker="o", capsize=2.5,
-                            markersize=5.5, markerfacecolor="white" if m.unclear else colour
-                            )[0].set_clip_on(False)
+                ax.errorbar(m.value, row, xerr=reach, color=colour, marker=">" if m.doubt else "o",
+                            capsize=2.5, markerfacecolor="white" if m.unclear else colour,
+                            markersize=5.5)[0].set_clip_on(False)
         if results.varied and values[0]:
             ax.axvline(values[0].value, color="#999999", linewidth=0.8, linestyle=":")
         ax.tick_params(axis="y", length=0)
@@ -139,10 +139,12 @@ def draw_along(ax, lines, name, axis, everywhere):
     for line in lines:
         values = [s.metrics.get(name) for s in line.cells]
         if any(values):
+            places = [number(s.values[axis]) for s in line.cells]
             reaches = [m.reach(top=2 * highest(everywhere)) if m else (0, 0) for m in values]
-            ax.errorbar([number(s.values[axis]) for s in line.cells],
-                        [m.value if m else math.nan for m in values], list(zip(*reaches)),
+            ax.errorbar(places, [m.value if m else math.nan for m in values], list(zip(*reaches)),
                         label=line.label, capsize=2, elinewidth=0.8, **line.look)
+            style.mark_doubts(ax, [(x, m.value, m.doubt) for x, m in zip(places, values) if m],
+                              line.look["color"])
     if everywhere:
         scale(ax.yaxis, everywhere)
     ax.set_ylabel(textwrap.fill(style.heading(name), 22))
@@ -154,7 +156,8 @@ def along(results, wanted, axis):
     parts = multiples.along(results, cells, axis)
     pairs = list(itertools.product(chosen(results, wanted), parts))
     multiples.check_count("metrics", len(pairs))
-    has_legend = bool(results.baselines) or any(len(part.lines) > 1 for part in parts)
+    has_legend = (bool(results.baselines) or any(len(part.lines) > 1 for part in parts)
+                  or any(s.doubt_of(name) for s in cells for name, _ in pairs))
     fig, axes = panels(len(pairs), 2.7, 3.6 if has_legend else 1.2,
                        columns=len(parts) if 1 < len(parts) <= 4 else None)
     style.title(fig, f"Metrics against {results.name_of(axis)}", results)

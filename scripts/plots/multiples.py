@@ -95,7 +95,8 @@ def draw_levels(ax, results, name, is_labelled=True):
     """Draws the metric of each baseline across the panel, with its interval."""
     for each, look in baseline_looks(results):
         if metric := each.metrics.get(name):
-            ax.axhline(metric.value, label=each.label if is_labelled else None, **look)
+            label = ": ".join(filter(None, [each.label, metric.doubt]))
+            ax.axhline(metric.value, label=label if is_labelled else None, **look)
             if metric.low < metric.high < math.inf:
                 ax.axhspan(metric.low, metric.high, color=look["color"], alpha=0.08, linewidth=0)
 

@@ -3,6 +3,7 @@ import errno
 import os
 import re
 import textwrap
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 # The import reads the working directory's matplotlibrc, which can run code.
@@ -13,17 +14,18 @@ import matplotlib  # noqa: E402
 os.chdir(started_in)
 matplotlib.use("Agg")  # the default may need a display
 import matplotlib.pyplot as plt  # noqa: E402
+from matplotlib.axes import Axes  # noqa: E402
 from matplotlib.ticker import FuncFormatter, LogLocator, MaxNLocator, NullFormatter  # noqa: E402
 
-from data import FEW_OPEN, percent  # noqa: E402
+from data import FEW_OPEN, LOWER_LIMIT, NOT_SETTLED, Metric, percent  # noqa: E402
 
 # Okabe and Ito (2008): told apart with any colour vision, and by marker without colours.
 COLOURS = ["#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#000000", "#7F7F7F"]
 MARKERS = ["o", "s", "^", "D", "v", "P", "X", "*"]
 MAX_LINES = len(COLOURS)
+DOUBT_MARKERS = {LOWER_LIMIT: "^", NOT_SETTLED: "d"}
 LATENCY = "latency; failed requests rank above all"
 LATENCY_UPWARDS = "latency; a gap if it\nlands on a failed request"  # This fits beside an axis.
-PHONE_INCHES = 4.2  # At this width, the text of a picture stays legible on a phone.
 DRAWN_BY = "ballast plot"
 FORMATS = {  # The metadata name the creator, and leave out the date.
     "png": {"Software": DRAWN_BY},
@@ -138,6 +140,24 @@ def amount(value, unit):
     if unit == "share":
         return percent(value) if 0.999 < value < 1 else f"{value * 100:.3g} %"
     return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
+
+
+def value_text(metric: Metric) -> str:
+    """The value of a metric, with the mark that the tables give it if it is in doubt."""
+    return (">=" * (metric.doubt == LOWER_LIMIT) + amount(metric.value, metric.unit)
+            + "?" * (metric.doubt == NOT_SETTLED))
+
+
+def mark_doubts(ax: Axes, points: Iterable[tuple[float, float, str]], colour: str) -> None:
+    """Covers each point (x, y, doubt) that is no estimate with a mark, and names the mark once."""
+    for x, y, doubt in points:
+        if not doubt:
+            continue
+        look = {"linestyle": "none", "marker": DOUBT_MARKERS[doubt], "markersize": 8,
+                "markerfacecolor": "white", "zorder": 2.5}
+        ax.plot(x, y, color=colour, **look)
+        if doubt not in ax.get_legend_handles_labels()[1]:
+            ax.plot([], [], color="#555555", label=doubt, **look)
 
 
 def log_time(axis, few_ticks=False):

@@ -1,7 +1,7 @@
 // The page of a sweep: its verdict and failures, charts of the grid and the outages, and coverage.
 import { badge, bar, command, element, table } from "./dom.js";
 import { tallyTables } from "./panels.js";
-import { commas, counted, duration, parseCsv } from "./text.js";
+import { commas, counted, duration, markedText, parseCsv } from "./text.js";
 
 const percent = (share) => `${Number((100 * share).toPrecision(2))} %`;
 const fourDigits = (number) => Number(Number(number).toPrecision(4));
@@ -74,13 +74,19 @@ function gridPanel(cells, sweep) {
   const charts = metrics.filter(([key, , , colour]) => colour !== undefined &&
     key !== "open_share" && cells.some((cell) => cell[key] !== cells[0][key]))
     .slice(0, sweep.safe_cells && sweep.asked_metrics.length === 0 ? 0 : 3);
+  const text = (cell, key, format) =>
+    cell[key] && markedText(cell[key], sweep.values[cell.cell - 1][key], format);
+  const rows = cells.map((cell) => [...varied.map((key) => cell[key]),
+    ...metrics.map(([key, , format]) => text(cell, key, format))]);
+  const hasMarks = rows.flatMap((row) => row.slice(varied.length))
+    .some((each) => /^>=|\?$/.test(each));
   return [element("h2", cells.length > 1 ? `By ${varied.join(" and ")}` : "All runs"),
     element("div.charts", charts.map(([key, title, format, colour]) => barChart(colour, title,
       cells.map((cell) => [varied.map((name) => cell[name]).join(", "), Number(cell[key]) || 0,
-        cell[key] ? format(cell[key]) : "-"])))),
-    table("rows.grid", [...varied, ...metrics.map(([, title]) => title)], cells.map((cell) => [
-      ...varied.map((key) => cell[key]),
-      ...metrics.map(([key, , format]) => cell[key] && format(cell[key]))]))];
+        text(cell, key, format) || "-"])))),
+    table("rows.grid", [...varied, ...metrics.map(([, title]) => title)], rows),
+    hasMarks && element("p.muted",
+      ">= marks a lower limit, and ? a figure that has not reached a steady state.")];
 }
 
 // Joins the fine buckets of a histogram into those that end at 1, 2, 5, 10 and so on.
@@ -122,9 +128,6 @@ export function sweepPanel({ sweep, grid, recoveries }) {
   const cells = parseCsv(grid);
   const notes = [!sweep.complete && "The sweep is not complete.",
     sweep.runs < sweep.min_runs && `A verdict needs ${counted(sweep.min_runs, "run")}.`,
-    sweep.asked_metrics.some((name) => sweep.values.some((row) =>
-      (row[name] ?? row[`${name}_ns`])?.limited_runs > 0)) &&
-      "Some runs gave only a lower limit of a metric, so its values below may be too low.",
     sweep.diverged > 0 && `${counted(sweep.diverged, "run")} differed when repeated.`,
     ...sweep.reservations.map(({ message }) => `${message[0].toUpperCase()}${message.slice(1)}.`)];
   return [
