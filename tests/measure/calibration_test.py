@@ -48,6 +48,7 @@ def ask(*words):
 
 
 def covers(estimate, truth):
+    truth = math.inf if truth is None else truth  # The latency lands on a failed request.
     return estimate["low"] <= truth and (estimate["high"] is None or truth <= estimate["high"])
 
 
