@@ -53,7 +53,8 @@ def draw_line(ax, line, name, look):
         style.mark_doubts(ax, [(at, m.value, m.doubt) for at, m in zip(x, values)], look["color"])
     # The values set the scale, and the frame cuts off a huge interval.
     beyond_frame = 1e6 * max((m.value for m in values), default=0)
-    ends = [(at, m.low, min(m.high, beyond_frame)) for at, m in zip(x, values) if not m.doubt]
+    ends = [(at, m.low, min(m.high, beyond_frame)) for at, m in zip(x, values)
+            if not m.doubt or name in AGAINST_LOAD]
     if ends:
         band = [(at, low) for at, low, _ in ends] + [(at, high) for at, _, high in reversed(ends)]
         ax.add_collection(PolyCollection([band], color=look["color"], alpha=0.15, linewidth=0),
@@ -69,23 +70,35 @@ def draw_line(ax, line, name, look):
     return values
 
 
-def mark_confirmed(ax, line, name, colour, rank):
-    """Stars the point of the load that the headline promises. `rank` keeps the labels apart."""
+def mark_confirmed(ax, line, name, colour):
+    """Stars the point of the load that the headline promises."""
     confirmation = line["confirmation"] or {}
     metric = metrics_of(confirmation).get(name)
     at = confirmation.get("offered" if name in AGAINST_LOAD else "throughput")
-    if not metric or not at:
-        return
-    ax.plot(at, metric.value, color=colour, **STAR)
-    ax.annotate(f"{style.amount(line['within_objective'], 'number')}/s", (at, metric.value),
-                xytext=(2, -14 - 9 * (rank % 3)), textcoords="offset points", color=colour,
-                fontsize=8).set_in_layout(False)
+    if metric and at:
+        ax.plot(at, metric.value, color=colour, **STAR)
+
+
+def label_confirmed(ax, lines: list[dict]) -> None:
+    """Writes each confirmed load above the panel, over its star. Near ones form a stack."""
+    confirmed = sorted((line["confirmation"]["throughput"], colour, line["within_objective"])
+                       for line, colour in zip(lines, style.COLOURS) if line["confirmation"])
+    room = 0.75 / ax.figure.get_figwidth() * ax.get_gridspec().ncols  # in shares of the panel
+    ends: list[float] = []
+    for at, colour, load in confirmed:
+        place = (ax.transScale + ax.transLimits).transform((at, 1))[0]
+        row = next((i for i, end in enumerate(ends) if end < place), len(ends))
+        ends[row:row + 1] = [place + room]
+        ax.axvline(at, color=colour, linewidth=0.6, alpha=0.6)
+        ax.annotate(f"{style.amount(load, 'number')}/s", (at, 1), xytext=(0, 2 + 8 * row),
+                    xycoords=("data", "axes fraction"), textcoords="offset points", ha="center",
+                    color=colour, fontsize=7.5)
 
 
 def draw_objective(ax, objective: dict, unit: str) -> None:
     bound = objective["bound"] / (1e9 if unit == "duration" else 1)
     ax.axhline(bound, color=GREY, linestyle="--", linewidth=0.9)
-    ax.annotate(f"objective {style.amount(bound, unit)}", (0, bound), xytext=(3, 2), fontsize=8,
+    ax.annotate(f"objective\n{style.amount(bound, unit)}", (0, bound), xytext=(3, 2), fontsize=7.5,
                 xycoords=("axes fraction", "data"), textcoords="offset points", color=GREY,
                 va="bottom")
 
@@ -107,9 +120,8 @@ def draw_panel(ax, results, lines, name):
     values = [m for line, colour, marker in zip(lines, style.COLOURS, style.MARKERS)
               for m in draw_line(ax, line, name, {"color": colour, "marker": marker})]
     values += draw_baselines(ax, results, name)
-    ranks = sorted(range(len(lines)), key=lambda i: lines[i]["within_objective"] or 0)
-    for i, line in enumerate(lines):
-        mark_confirmed(ax, line, name, style.COLOURS[i], ranks.index(i))
+    for line, colour in zip(lines, style.COLOURS):
+        mark_confirmed(ax, line, name, colour)
     unit = values[0].unit if values else "number"
     for objective in results.curve["objectives"]:
         if objective["metric"] == name:
@@ -129,6 +141,8 @@ def draw_panel(ax, results, lines, name):
         ax.set_xlim(left=0)
         ax.locator_params(axis="x", nbins=4)
     ax.xaxis.set_major_formatter(lambda v, _: style.amount(v, "number"))
+    if name not in AGAINST_LOAD:
+        label_confirmed(ax, lines)
     ax.set_ylabel("goodput: " * (name == "throughput") + style.heading(name))
     ax.set_xlabel("requests answered per second" if name not in AGAINST_LOAD else
                   "clients" if lines[0]["points"][0]["clients"] else "requests offered per second")
@@ -158,7 +172,8 @@ def legend(fig, axes, lines):
     fitting = int(fig.get_figwidth() * per_inch) // (max(map(len, labels)) + 7)
     columns = max(1, min(len(labels), fitting))
     fig.legend([entries[label] for label in labels], labels, loc="lower center", ncol=columns,
-               fontsize=size, borderaxespad=0.1, labelspacing=0.3, columnspacing=1, markerscale=0.9)
+               fontsize=size, borderaxespad=0.1, labelspacing=0.3, columnspacing=1,
+               markerscale=size / 9)
     bottom = row * (0.3 + -(-len(labels) // columns)) / fig.get_figheight()
     if bottom > 0.7:
         raise NoData("curve: the legend leaves no room for the lines; choose a larger --size")

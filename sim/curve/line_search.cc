@@ -9,6 +9,9 @@ namespace {
 // The picture has points near these percents of the capacity, and in overload.
 constexpr std::uint64_t light_percents[] = {5, 25, 50, 65, 80};
 constexpr std::uint64_t overload_percents[] = {130, 300};
+// Above this percent of the capacity, the line is nearly vertical, and any latency is precise
+// enough.
+constexpr std::uint64_t steep_percent = 91;
 // A guess is trusted up to this factor beyond a load that was measured.
 constexpr std::uint64_t max_guess_factor = 16;
 // At the lightest load, the gap between requests is this many times their latency.
@@ -327,14 +330,13 @@ bool add_points(LoadCells& cells, const CapacitySearch& search) {
          cells.want_lasting_overloads(overloads, capacity);
 }
 
-// The line is nearly vertical just below its capacity, so any latency there is precise enough.
 std::vector<OfferedLoad> vague_loads(const LoadCells& cells, const CapacitySearch& search) {
   const std::optional<Rung> limit = search.bracket().last_true;
   if (!limit) return {};
-  const OfferedLoad steep = search.load_at(*limit - Boundary::interval_rungs);
+  const std::uint64_t steep = search.at(*limit).point.throughput * steep_percent / 100;
   std::vector<OfferedLoad> vague = cells.vague_loads(search.load_at(*limit));
   std::erase_if(vague, [&](OfferedLoad load) {
-    return load > steep && cells.at(load).effort > LoadCells::one_run;
+    return cells.at(load).point.throughput > steep && cells.at(load).effort > LoadCells::one_run;
   });
   return vague;
 }

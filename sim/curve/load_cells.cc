@@ -112,6 +112,24 @@ std::uint64_t LoadCells::runs_for(Effort effort) const {
   return keeps_its_times(*scenario_) ? all << (effort - all_runs) : all;
 }
 
+// Whether the load is known to lie clearly below the capacity.
+bool LoadCells::is_light(OfferedLoad load) const {
+  const auto carries_more = [&](const auto& each) {
+    return each.first.milli > load.milli + options_->precision.of(2 * load.milli) &&
+           !each.second.point.is_overloaded();
+  };
+  const auto is_overloaded = [](const auto& each) { return each.second.point.is_overloaded(); };
+  return std::ranges::any_of(measured_, carries_more) &&
+         std::ranges::any_of(measured_, is_overloaded);
+}
+
+// Whether more runs tell as much as longer ones. They cost less, because the earlier ones count.
+bool LoadCells::has_long_runs(const Measured& measured) const {
+  return measured.effort >= all_runs && fixed_requests_ == 0 && !keeps_its_times(*scenario_) &&
+         is_light(measured.point.load) &&
+         measured.cell.totals.metrics.steadiness.level() == Steadiness::Level::well_settled;
+}
+
 std::uint64_t LoadCells::requests_for(OfferedLoad load, Effort effort) const {
   if (fixed_requests_ > 0 || keeps_its_times(*scenario_)) return fixed_requests_;
   // By Little's law, so many requests are open if they take as long as at the lightest load.
@@ -122,17 +140,10 @@ std::uint64_t LoadCells::requests_for(OfferedLoad load, Effort effort) const {
     if (!lightest.point.is_overloaded())
       open = std::max(open, lightest.cell.rows[0]->load.mean_backlog * load.milli / light.milli);
   }
-  const auto carries_more = [&](const auto& each) {
-    return each.first.milli > load.milli + options_->precision.of(2 * load.milli) &&
-           !each.second.point.is_overloaded();
-  };
-  const auto is_overloaded = [](const auto& each) { return each.second.point.is_overloaded(); };
-  const bool is_light =
-      std::ranges::any_of(measured_, carries_more) && std::ranges::any_of(measured_, is_overloaded);
   const std::uint64_t near_capacity =
       std::min(open * first_latencies_near_capacity, max_requests_near_capacity);
   std::uint64_t requests =
-      std::max({first_requests, open * first_latencies, is_light ? 0 : near_capacity});
+      std::max({first_requests, open * first_latencies, is_light(load) ? 0 : near_capacity});
   for (Effort level = all_runs; level < effort; ++level) requests *= level == all_runs ? 4 : 3;
   return requests;
 }
@@ -159,7 +170,8 @@ bool LoadCells::may_grow(const Measured& measured, Budget budget) const {
     events <<= next - all_runs;
   } else {
     if (fixed_requests_ > 0) return false;
-    events = events * requests_for(measured.point.load, next) / measured.plan.requests;
+    events = std::max(events * requests_for(measured.point.load, next) / measured.plan.requests,
+                      events * 2 * measured.runs / runs_for(all_runs));
   }
   return events <= for_precision(static_cast<std::uint64_t>(budget), options_->precision);
 }
@@ -188,12 +200,17 @@ CellOrder LoadCells::order_for(const Scenario& scenario, OfferedLoad load, LoadP
 
 // Returns nothing if the runs that the load has are enough.
 std::optional<LoadCells::Measured> LoadCells::next_plan(OfferedLoad load, Effort effort) {
-  Measured next{effort, {requests_for(load, effort), has_checks_, InOverload::gives_up}};
+  Measured next{
+      effort, {requests_for(load, effort), has_checks_, InOverload::gives_up}, runs_for(effort)};
   if (!measured_.contains(load)) return next;
   Measured& known = measured_.at(load);
   const bool stays_overloaded =
       known.is_lasting_overload() && known.point.keeps_up == Certainty::clearly_false;
   if (known.effort >= effort || stays_overloaded) return std::nullopt;
+  if (has_long_runs(known)) {
+    const std::uint64_t runs = next.runs * next.plan.requests / known.plan.requests;
+    return Measured{effort, known.plan, std::max(runs, known.runs)};
+  }
   const bool keeps_runs = effort <= all_runs || keeps_its_times(*scenario_) || fixed_requests_ > 0;
   if (keeps_runs && known.cell.rows.size() >= runs_for(effort)) {
     known.effort = effort;
@@ -216,8 +233,12 @@ bool LoadCells::want(const std::vector<OfferedLoad>& loads, Effort effort) {
 bool LoadCells::grow(const std::vector<OfferedLoad>& loads) {
   std::map<OfferedLoad, Measured> planned;
   for (const OfferedLoad load : loads) {
-    if (std::optional<Measured> next = next_plan(load, at(load).effort + 1))
+    const Measured& known = at(load);
+    if (has_long_runs(known)) {
+      planned[load] = {known.effort, known.plan, 2 * known.runs};
+    } else if (std::optional<Measured> next = next_plan(load, known.effort + 1)) {
       planned[load] = std::move(*next);
+    }
   }
   measure(std::move(planned));
   return !loads.empty();
@@ -239,17 +260,15 @@ bool LoadCells::want_lasting_overloads(const std::vector<OfferedLoad>& loads,
   for (const OfferedLoad load : loads) {
     const Effort earlier = measured_.contains(load) ? at(load).effort : one_run;
     if (!measured_.contains(load) || !at(load).is_lasting_overload())
-      planned[load] = {std::max(effort, earlier), plan};
+      planned[load] = {std::max(effort, earlier), plan, overload_runs};
   }
   return measure(std::move(planned));
 }
 
 bool LoadCells::measure(std::map<OfferedLoad, Measured> planned) {
   std::vector<CellOrder> orders;
-  for (const auto& [load, each] : planned) {
-    const std::uint64_t runs = each.is_lasting_overload() ? overload_runs : runs_for(each.effort);
-    orders.push_back(order_for(*scenario_, load, each.plan, options_->seeds.first(runs)));
-  }
+  for (const auto& [load, each] : planned)
+    orders.push_back(order_for(*scenario_, load, each.plan, options_->seeds.first(each.runs)));
   std::vector<MeasuredCell> cells = trials_->measure(std::move(orders));
   for (std::size_t i = 0; auto& [load, each] : planned) {
     each.cell = std::move(cells[i++]);
@@ -265,7 +284,7 @@ bool LoadCells::measure(std::map<OfferedLoad, Measured> planned) {
 bool LoadCells::confirm(OfferedLoad load) {
   Measured fresh = at(load);
   if (fresh.cell.is_confirmation || has_few_runs_) return false;
-  fresh.cell = trials_->confirm(fresh.cell);
+  fresh.cell = trials_->confirm(fresh.cell, /*factor=*/1);  // The runs are long enough.
   keep(load, std::move(fresh));
   end_if_over();
   return true;

@@ -26,7 +26,7 @@ void until_ended(const auto& measure) try {
 class LoadCells {
  public:
   // The first three levels of effort differ in the number of runs, so each keeps the runs of the
-  // one before. Each further level makes the runs longer, or more if the scenario keeps its times.
+  // one before. Each further level makes the runs longer, or more if they are long enough.
   static constexpr Effort one_run = 0;
   static constexpr Effort few_runs = 1;
   static constexpr Effort all_runs = 2;
@@ -38,6 +38,7 @@ class LoadCells {
   struct Measured {
     Effort effort = one_run;
     LoadPlan plan;
+    std::uint64_t runs = 0;
     MeasuredCell cell = {};
     CurvePoint point = {};
 
@@ -64,7 +65,7 @@ class LoadCells {
 
   // Measures each load with this effort, unless it has had as much.
   bool want(const std::vector<OfferedLoad>& loads, Effort effort);
-  // Gives each load one more level of effort.
+  // Gives each load twice as many runs if they are long enough, or else one more level of effort.
   bool grow(const std::vector<OfferedLoad>& loads);
   // The other runs give up early in an overload. These show where the goodput ends up.
   bool want_lasting_overloads(const std::vector<OfferedLoad>& loads, OfferedLoad capacity);
@@ -78,6 +79,8 @@ class LoadCells {
   CurveLine line_of(std::vector<CurvePoint> points) const;
 
  private:
+  bool is_light(OfferedLoad load) const;
+  bool has_long_runs(const Measured& measured) const;
   std::uint64_t requests_for(OfferedLoad load, Effort effort) const;
   std::optional<Measured> next_plan(OfferedLoad load, Effort effort);
   CellOrder order_for(const Scenario& scenario, OfferedLoad load, LoadPlan plan,

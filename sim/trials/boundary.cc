@@ -70,7 +70,13 @@ bool Boundary::want_clear_neighbours(const Bracket& known) {
     if (down + up == 0 || spare < 0) break;
     bottom = std::max<Rung>(bottom - down, 0);
     top = std::min(top + up, top_);
-    if (want({bottom, top}, effort_)) return true;
+    // A neighbour lies farther from the boundary, so less effort may have been enough for it.
+    std::vector<Rung> open{bottom, top};
+    std::erase_if(open, [&, all = answers()](Rung rung) {
+      return all.contains(rung) && is_clear(all.at(rung).certainty) &&
+             all.at(rung).effort >= least_effort(rung);
+    });
+    if (want(open, effort_)) return true;
   }
   is_imprecise_ = known.clearly_true != bottom || known.clearly_false != top;
   return false;

@@ -123,9 +123,9 @@ std::vector<MeasuredCell> Trials::measure(std::vector<CellOrder> orders) {
   return cells;
 }
 
-MeasuredCell Trials::confirm(const MeasuredCell& candidate) {
+MeasuredCell Trials::confirm(const MeasuredCell& candidate, std::uint64_t factor) {
   CellOrder order = candidate.order;
-  order.seeds = fresh_seeds_for(order.seeds);
+  order.seeds = fresh_seeds_for(order.seeds, factor);
   MeasuredCell fresh = std::move(measure({std::move(order)}).front());
   throw_if_cancelled();
   fresh.is_confirmation = true;

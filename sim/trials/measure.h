@@ -52,11 +52,11 @@ class Trials {
   std::vector<MeasuredCell> measure(std::vector<CellOrder> orders);
 
   // A search picks the cell whose seeds were lucky. So a cell that is to be the answer runs again
-  // with three times as many fresh seeds, and these alone judge it. The usual 20 seeds then give
+  // with `factor` times as many fresh seeds, and these alone judge it. The usual 20 seeds then give
   // 60, which bound the probability of a miss below 5 %. Throws Cancelled.
-  MeasuredCell confirm(const MeasuredCell& candidate);
-  static SeedList fresh_seeds_for(const SeedList& seeds) {
-    return seeds.fresh(std::min(3 * seeds.size(), SeedList::max_size));
+  MeasuredCell confirm(const MeasuredCell& candidate, std::uint64_t factor = usual_factor);
+  static SeedList fresh_seeds_for(const SeedList& seeds, std::uint64_t factor = usual_factor) {
+    return seeds.fresh(std::min(factor * seeds.size(), SeedList::max_size));
   }
 
   // The checkpoint has a line for each finished run. resume() skips a line that is damaged, or that
@@ -66,6 +66,8 @@ class Trials {
   std::size_t finished_runs() const { return rows_.size(); }
 
  private:
+  static constexpr std::uint64_t usual_factor = 3;
+
   const RunRow& row_for(const CellOrder& order, RunPlace place);
 
   WorkerPool& pool_;

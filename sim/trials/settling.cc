@@ -16,6 +16,9 @@ constexpr std::uint64_t pilot_runs = 4;
 // Runs do not grow beyond these limits: a second or two for each, and minutes for all.
 constexpr std::uint64_t max_run_events = 4'000'000;
 constexpr std::uint64_t max_total_events = 400'000'000;
+// A pilot with few independent requests may seem settled by chance. While it is cheap, it grows.
+constexpr std::uint64_t sure_requests = 512;
+constexpr std::uint64_t cheap_run_events = 100'000;
 constexpr std::uint64_t max_backlog = 50'000;
 constexpr Duration max_length = 30 * 24 * 3600_s;
 
@@ -104,8 +107,10 @@ struct Pilot {
 
   bool should_grow(std::uint64_t max_events) const {
     const std::uint64_t least_factor = level() == Steadiness::Level::drifting ? 8 : 2;
-    return level() < Steadiness::Level::well_settled && !is_cut_short && totals.ok_operations > 0 &&
-           events() * least_factor <= max_events &&
+    const bool is_sure = events() > cheap_run_events ||
+                         totals.metrics.steadiness.independent_of(sure_requests) == sure_requests;
+    return (level() < Steadiness::Level::well_settled || !is_sure) && !is_cut_short &&
+           totals.ok_operations > 0 && events() * least_factor <= max_events &&
            totals.open_operations <= max_backlog * pilot_runs && length < max_length;
   }
 };
