@@ -304,9 +304,9 @@ def routers(night, job):
 
 @step(10 * MINUTE)
 def curves(night, job):
-    """the console blocks of scenarios/guide/how-to/what-to-buy.md"""
+    """the console blocks of scenarios/guide/how-to/operating-a-cluster.md"""
     job.run("python3", "tests/scenarios/run_blocks.py", night.ballast,
-            "scenarios/guide/how-to/what-to-buy.md")
+            "scenarios/guide/how-to/operating-a-cluster.md")
 
 
 @step(20 * MINUTE)

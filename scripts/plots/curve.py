@@ -36,7 +36,7 @@ def shown_points(line: dict, name: str) -> list[dict]:
 def label_of(line: dict) -> str:
     if not line["saturated"]:
         return as_label(line["label"])
-    is_limit = line["capacity_high"] and not line["capacity_low"]
+    is_limit = line.get("capacity_high") and not line["capacity_low"]
     rate = style.amount(line["capacity_high" if is_limit else "capacity"], "number")
     return f"{as_label(line['label'])}, {'at most' if is_limit else 'up to'} {rate}/s"
 
@@ -72,7 +72,7 @@ def draw_line(ax, line, name, look):
 
 def mark_confirmed(ax, line, name, colour):
     """Stars the point of the load that the headline promises."""
-    confirmation = line["confirmation"] or {}
+    confirmation = line.get("confirmation") or {}
     metric = metrics_of(confirmation).get(name)
     at = confirmation.get("offered" if name in AGAINST_LOAD else "throughput")
     if metric and at:
@@ -82,7 +82,7 @@ def mark_confirmed(ax, line, name, colour):
 def label_confirmed(ax, lines: list[dict]) -> None:
     """Writes each confirmed load above the panel, over its star. Near ones form a stack."""
     confirmed = sorted((line["confirmation"]["throughput"], colour, line["within_objective"])
-                       for line, colour in zip(lines, style.COLOURS) if line["confirmation"])
+                       for line, colour in zip(lines, style.COLOURS) if line.get("confirmation"))
     room = 0.75 / ax.figure.get_figwidth() * ax.get_gridspec().ncols  # in shares of the panel
     ends: list[float] = []
     for at, colour, load in confirmed:
@@ -157,7 +157,7 @@ def explain_marks(ax, lines: list[dict]) -> None:
         ax.plot([], [], linestyle=":", linewidth=1, label="capacity", color=GREY)
     if any(point["throughput"]["runs"] > 1 for line in lines for point in line["points"]):
         ax.fill([], [], color=GREY, alpha=0.15, linewidth=0, label="95 % interval")
-    if any(line["confirmation"] for line in lines):
+    if any(line.get("confirmation") for line in lines):
         ax.plot([], [], color=GREY, label="confirmed load", **STAR)
 
 

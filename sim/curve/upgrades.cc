@@ -77,7 +77,9 @@ class UpgradeList {
       add(word_for(resource), groups,
           [&](Value& group) { speed_up(*group.find(name_of(resource))); });
     }
-    for (const std::string& path : limits_of(*like.algorithm)) {
+    std::vector<std::string> limits;
+    find_limits(like.algorithm->config.info(), "", limits);
+    for (const std::string& path : limits) {
       add(path, groups, [&](Value& group) {
         double_option(group, "config." + path);
         double_option(group, "variants.config." + path);
@@ -142,12 +144,6 @@ std::vector<Upgrade> upgrades_of(const Scenario& scenario, const CurvePoint& lim
     }
   }
   return std::move(list.upgrades);
-}
-
-std::vector<std::string> limits_of(const AlgorithmInfo& algorithm) {
-  std::vector<std::string> paths;
-  find_limits(algorithm.config.info(), "", paths);
-  return paths;
 }
 
 std::string word_for(Resource resource) {

@@ -26,8 +26,6 @@ enum class UpgradeSize : std::uint8_t { smallest, busiest, all };
 // `limit` of the line. The options are those marked with Field::limits_capacity().
 std::vector<Upgrade> upgrades_of(const Scenario& scenario, const CurvePoint& limit,
                                  UpgradeSize size);
-// Returns the paths of those options, such as "adaptive_limit.aimd.max".
-std::vector<std::string> limits_of(const AlgorithmInfo& algorithm);
 // Returns "CPU", "NIC", "disk" or "workers".
 std::string word_for(Resource resource);
 

@@ -1,5 +1,5 @@
 // The tables that say why requests failed, and why the slowest were slow.
-// scenarios/guide/how-to/services.md defines them.
+// scenarios/guide/reference/results.md defines them.
 #pragma once
 
 #include <cstdint>

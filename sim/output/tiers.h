@@ -1,4 +1,4 @@
-// The tables of a run whose services call each other. scenarios/guide/how-to/services.md defines
+// The tables of a run whose services call each other. scenarios/guide/reference/results.md defines
 // them.
 #pragma once
 

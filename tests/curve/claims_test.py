@@ -4,7 +4,7 @@ import json
 import pytest
 
 import simulator
-from calibration_test import erlang_tail
+from formulas import erlang_tail
 
 pytestmark = [pytest.mark.long, pytest.mark.needs("balancing")]
 

@@ -14,12 +14,12 @@ import pytest
 
 import simulator
 from differential import chosen_cases
-from formulas import heavy_tail, last_true, queues, tiers
+from formulas import heavy_tail, last_true, queues, tiers, uneven
 
 pytestmark = [pytest.mark.nightly, pytest.mark.needs("balancing")]
 
 BANDS = {"below 70 %": (0.1, 0.7), "to 90 %": (0.7, 0.9), "above 90 %": (0.9, 0.99)}
-KINDS = [queues, tiers, queues, heavy_tail]
+KINDS = [queues, tiers, uneven, heavy_tail]
 COMMANDS = ["sweep", "compare", "frontier", "curve"]
 METRICS = "mean,p50,p99"
 RATE = "workload.arrivals.poisson"

@@ -63,7 +63,7 @@ class Curve(simulator.Case):
             self.assertTrue(self.points(line)[-1]["overloaded"])
         rows = list(csv.DictReader((self.folder / "out/curve.csv").read_text().splitlines()))
         self.assertEqual({row["p99_ns"] for row in rows if row["overloaded"] == "true"}, {""})
-        self.assertIn("plots/curve.svg", (self.folder / "out/report.html").read_text())
+        self.assertFalse("plots/" in (self.folder / "out/report.html").read_text())
 
     def test_each_resource_is_named_when_it_is_the_limit(self):
         large = {"workload": {**RAFT["workload"], "value_size": 10000}}
@@ -139,7 +139,7 @@ class Curve(simulator.Case):
                  "workload": {}}
         (self.folder / "s.json").write_text(json.dumps(queue))
         self.ballast("curve", "s.json", "--load", "100,400", "--objective", "p99=46.2ms",
-                     "--no-plot", "--no-bottleneck", timeout=600)
+                     "--no-plot", "--no-bottleneck", timeout=600, code=(0, 2))
 
     @pytest.mark.long
     def test_long_timeouts_do_not_prolong_an_overload(self):

@@ -205,11 +205,33 @@ class Plots(simulator.Case):
         _, panel = style.figure()
         results = data.read(self.folder / "curve")
         curve.draw_panel(panel, results, summary["lines"][:1], "throughput")
-        self.assertIn(len(points), [len(line.get_xdata()) for line in panel.lines])
+        # Only the probe at three times the capacity is left out.
+        self.assertEqual(list(panel.lines[0].get_xdata()), [each["offered"] for each in points[:-1]])
+        self.assertTrue(points[-2]["overloaded"])
         quantity = panel.get_ylabel()
         self.assertTrue(quantity and quantity in drawn, quantity)
         again = json.loads(self.plot("curve", "--json").stdout)["pictures"][1]
         self.assertEqual((self.folder / again).read_text(encoding="utf-8"), drawn)
+
+    def test_a_curve_has_the_panels_that_were_asked_for_and_labels_its_objective(self):
+        told = json.loads(self.ballast(
+            "curve", "balance.json", "--requests=1000", "--objective=p99=200ms", "--metrics=p99",
+            "--no-bottleneck", "--no-plot", "--json", "--out", "single").stdout)
+        panel, = curve.picture(data.read(self.folder / "single")).axes
+        load = style.amount(told["lines"][0]["within_objective"], "number")
+        self.assertEqual([each.get_text() for each in panel.texts],
+                         ["objective\n200 ms", f"{load}/s"])
+
+    def test_lower_limits_are_marked(self):
+        (self.folder / "down.json").write_text(json.dumps({
+            "nodes": {"db": {"count": 3, "algorithm": "raft"}}, "workload": {"start": "1s"},
+            "faults": [{"at": "8s", "crash": [1, 2]}]}))
+        self.ballast("compare", "down.json", "--vary", "count=3,5", "--seeds", "1..2", "--out", "a")
+        self.ballast("frontier", "down.json", "--vary", "count=3:5", "--seeds", "1..2", "--metrics",
+                     "longest_outage", "--out", "b")
+        for result, mark in ("a", "&gt;=1."), ("b", "lower limit"):
+            self.plot(result, "--metrics", "longest_outage", "--out", "limits.svg")
+            self.assertIn(mark, (self.folder / "limits.svg").read_text(encoding="utf-8"))
 
     def test_a_curve_marks_its_confirmed_load_and_takes_a_baseline(self):
         self.ballast("curve", "balance.json", "--requests=1000", "--objective=p99=200ms",

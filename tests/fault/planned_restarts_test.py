@@ -269,7 +269,7 @@ def test_an_endpoint_has_no_log_and_no_leader(options):
 @pytest.mark.needs_tool("etcd", "--servers")
 @pytest.mark.parametrize("command", ["{}", 'sh -c "{}; echo ended"'])
 def test_the_real_etcd_hands_over_within_a_heartbeat(command):
-    page = pathlib.Path(__file__).parents[2] / "scenarios/guide/how-to/rolling-restart.md"
+    page = pathlib.Path(__file__).parents[2] / "scenarios/guide/how-to/operating-a-cluster.md"
     scenario = json.loads(re.search(r"```json real.json(.*?)```", page.read_text(), re.S)[1])
     etcd = scenario["nodes"]["etcd"]
     etcd["server"] = command.format(etcd["server"])

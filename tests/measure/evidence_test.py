@@ -250,10 +250,10 @@ class Harm(Case):
                     "web": {"count": 4, "algorithm": "endpoint",
                             "config": {"service": "10ms", "concurrency": 8}}}}
 
-    def test_a_setting_that_freezes_all_clients_wins_only_with_a_warning(self):
+    def test_a_setting_that_freezes_all_clients_does_not_win(self):
         answer = self.compare(self.BALANCED, "--vary per_try_timeout=200ms,0s")
-        self.assertEqual(answer["winner"], "0s")
-        self.assertIn({"metric": "longest_outage"}, [each["values"] for each in answer["warnings"]])
+        self.assertIsNone(answer["winner"])
+        self.assertIn("longest_outage", answer["headline"])
         self.assertFalse(answer["same_jobs"])
 
     def test_a_choice_names_that_harm_too(self):

@@ -5,7 +5,8 @@ Every ```json block that is a whole scenario is validated and run. Every ```cons
 lines that begin with "$ " are commands, and what follows must be what they print; a line "..."
 stands for any number of lines. A block may name a file after its language. A shipped file, as in
 ```json scenarios/guide/regions.json, must equal the block. Any other file is saved for the commands
-that follow. A page with "<!-- Needs: PROGRAM... -->" is skipped without those programs.
+that follow. "<!-- Needs: PROGRAM... -->" below the title skips the page without those programs, and
+below a "##" heading that section.
 
 With --update, the pages get what the commands print now. Each "..." stays where it is.
 """
@@ -33,6 +34,19 @@ def blocks(page):
     text = page.read_text("utf-8")
     for match in re.finditer(r"^```(\w+)(?: (\S+))?\n(.*?)^```$", text, re.M | re.S):
         yield text.count("\n", 0, match.start()) + 1, *match.groups()
+
+
+def lacking(page):
+    """Returns {the lines of a part: the programs that it needs} for the parts that cannot run."""
+    parts, first = {}, 1
+    text = page.read_text("utf-8")
+    for part in re.split(r"^(?=## )", text, flags=re.M):
+        end = first + (text if first == 1 else part).count("\n")
+        needs = re.search(r"<!-- Needs: (.*) -->", part)
+        if needs and not all(map(shutil.which, needs[1].split())):
+            parts[range(first, end)] = needs[1]
+        first += part.count("\n")
+    return parts
 
 
 def matches(expected, actual):
@@ -166,9 +180,10 @@ def main():
     failures, seen = [], 0
     os.environ["PATH"] += os.pathsep + str(ROOT / "build/tools")
     for page in options.pages:
-        needs = re.search(r"<!-- Needs: (.*) -->", page.read_text("utf-8"))
-        if needs and not all(map(shutil.which, needs[1].split())):
-            print(f"skipped {page}: it needs {needs[1]}; see scripts/setup")
+        skipped = lacking(page)
+        for lines, needs in skipped.items():
+            print(f"skipped {page}:{lines.start}: it needs {needs}; see scripts/setup")
+        if any(1 in lines for lines in skipped):
             if len(options.pages) == 1 and not options.update:
                 return 77
             seen += 1
@@ -177,6 +192,8 @@ def main():
             reader = Reader(options.ballast.resolve(), pathlib.Path(top), options.installed,
                             options.update)
             for line, language, name, body in blocks(page):
+                if any(line in lines for lines in skipped):
+                    continue
                 if name:
                     found = reader.file(page, name, body)
                 elif language == "console":

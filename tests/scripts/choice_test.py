@@ -83,7 +83,7 @@ class Choice(simulator.Case):
         chosen = [*self.chosen(), *self.chosen("--gate"), *self.chosen("--long"),
                   *self.chosen("--small"),
                   "scenarios/guide/explanation/inference.md",
-                  "scenarios/guide/how-to/what-to-buy.md"]
+                  "scenarios/guide/how-to/operating-a-cluster.md"]
         self.assertCountEqual(chosen, re.findall(r"Test +#\d+: (\S+)", listed))
 
     def test_the_gate_searches_for_no_mutants(self):

@@ -22,6 +22,7 @@ MODELS = {
     "sweep_grid": "sweep web.json --seeds 1..6 --profile none --vary network.latency=1ms,5ms",
     "curve": "curve web.json --load 50/s,100/s --requests 200 --no-plot",
     "compare": "compare web.json --vary nodes.web.count=2,3 --seeds 1..6",
+    "frontier": "frontier web.json --vary nodes.web.count=1:3 --require p50<=1s --seeds 1..2",
     "part1": "sweep web.json --seeds 1..2 --profile none --shard 1/2",
     "part2": "sweep web.json --seeds 1..2 --profile none --shard 2/2",
 }

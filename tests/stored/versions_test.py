@@ -1,6 +1,7 @@
 """What each version has stored opens with every command that reads its kind."""
 import json
 import os
+import re
 import shutil
 
 import pytest
@@ -103,6 +104,14 @@ def test_a_replay_says_if_a_successor_gives_another_run(run):
         require_note(replay, "setting_replaced")
     require_note(data("run", run / "scenario.resolved.json", "--out", "out"), "setting_replaced")
     require_note(data("show", run / "scenario.resolved.json"), "setting_replaced")
+
+
+def test_a_run_that_an_upgrade_has_changed_confirms_no_fix(folder):
+    repro = (VERSIONS / "0.2.0/models/run_violated/repro.json").read_text()
+    fixed, count = re.subn(r'"bug": ?"\w+"', '"bug": "none"', repro)
+    assert count
+    (folder / "a.repro.json").write_text(fixed)
+    require_note(data("replay", "a.repro.json", "--fixed", code=2), "setting_replaced")
 
 
 @pytest.mark.parametrize("run", stored("judged_anew/*"))

@@ -146,3 +146,23 @@ def tiers(draw, _):
     return with_bounds(draw, lambda timeout: served_by(nodes, timeout),
                        lambda rate: sum(1 / (1 / mean - rate) for mean in means), 1 / max(means),
                        tail)
+
+
+def uneven(draw, _):
+    """Fast and slow M/M/1 queues that share the requests at random. The slow ones fill first."""
+    counts = {"fast": draw.randint(2, 12), "slow": draw.randint(1, 3)}
+    slow = log_uniform(draw, 3e-3, 0.1)
+    means = {"fast": slow / draw.uniform(1.5, 6), "slow": slow}
+    total = sum(counts.values())
+    nodes = {"lb": {"algorithm": "balancer", "members": list(counts),
+                    "config": {"policy": "random", "timeout": "10d", "probe_interval": "0s"}},
+             **{name: {"count": count, "algorithm": "endpoint",
+                       "config": {"service": {"exponential": nanoseconds(means[name])}}}
+                for name, count in counts.items()}}
+
+    def mixed(figure, rate):
+        return sum(count * figure(1 / means[name] - rate / total)
+                   for name, count in counts.items()) / total
+    return with_bounds(draw, lambda timeout: served_by(nodes, timeout),
+                       lambda rate: mixed(lambda drain: 1 / drain, rate), total / slow,
+                       lambda rate, seconds: mixed(lambda drain: math.exp(-drain * seconds), rate))

@@ -114,9 +114,12 @@ class Frontier(Case):
         found = self.capacity("workload.arrivals.periodic=100/s:700/s", "p99<=11ms")
         self.assertEqual((found["holds_at"], found["breaks_at"]), ("300.00/s", "301.00/s"))
 
-    def test_a_run_without_the_measure_misses_the_requirement(self):
-        found = self.capacity("duration=1ns:2ns", "p99<=1s")
-        self.assertEqual([each["violated"] for each in found["values"]], [2, 2])
+    def test_a_run_without_the_measure_is_undecided_and_not_broken(self):
+        found = self.capacity("duration=1ns:2ns", "p99<=1s", code=2)
+        self.assertEqual([(each["violated"], each["standing"]) for each in found["values"]],
+                         [(0, "undecided")] * 2)
+        self.assertEqual(found["undecided_at"], "1ns")
+        self.assertNotIn("breaks_at", found)
 
     def test_all_mistakes_in_requirements_are_told_at_once(self):
         told = self.capacity("seed=1:2", "p99", "maen<=1s", "p99<=5", "failed<=99", code=64)
@@ -130,7 +133,7 @@ class Frontier(Case):
         error = refusal("frontier", "good.json", "--vary", "network.lost=0%:3%", code=65)
         self.assertEqual((error["code"], error["source"]), ("unknown_key", "--vary network.lost"))
         shown = self.ballast("frontier", "good.json", "--vary", "network.loss=0%:1%", "--seeds",
-                             "1..2", "--until", "1s", "--json").stdout
+                             "1..2", "--json").stdout
         found = json.loads(shown)
         self.assertNotIn("breaks_at", found)
         self.assertIn(("1.00%", 0), [(each["of"], each["violated"]) for each in found["values"]])

@@ -25,15 +25,22 @@ namespace {
 namespace fs = std::filesystem;
 
 // The names that a run or a sweep writes. A directory with any other name belongs to the user.
-constexpr std::array<std::string_view, 30> known_files{
-    "compare.csv",   "curve.csv",    earlier_folder,  "elections.csv",
-    "endpoints.csv", "failures",     "grid.csv",      "history.jsonl",
-    "junit.xml",     "latency.csv",  "manifest.json", "metrics.csv",
-    "part.json",     "plots",        "program.log",   "queue.csv",
-    "report.html",   "repro.json",   "runs.csv",      "scenario.resolved.json",
-    "shrunk.html",   "shrunk.json",  "shrunk.md",     "shrunk.repro.json",
-    "story.json",    "summary.json", "summary.md",    "tiers.csv",
-    "trace.jsonl",   "violation.md"};
+constexpr std::array<std::string_view, 32> known_files{"checkpoint.txt", "frontier.csv",
+                                                       "compare.csv",    "curve.csv",
+                                                       earlier_folder,   "elections.csv",
+                                                       "endpoints.csv",  "failures",
+                                                       "grid.csv",       "history.jsonl",
+                                                       "junit.xml",      "latency.csv",
+                                                       "manifest.json",  "metrics.csv",
+                                                       "part.json",      "plots",
+                                                       "program.log",    "queue.csv",
+                                                       "report.html",    "repro.json",
+                                                       "runs.csv",       "scenario.resolved.json",
+                                                       "shrunk.html",    "shrunk.json",
+                                                       "shrunk.md",      "shrunk.repro.json",
+                                                       "story.json",     "summary.json",
+                                                       "summary.md",     "tiers.csv",
+                                                       "trace.jsonl",    "violation.md"};
 
 OutputError cannot_create(const std::string& path, std::string_view why) {
   return {ErrorCode::cannot_create, path + ": cannot create the results: " + std::string(why)};

@@ -244,8 +244,9 @@ class Import(Case):
         failed, = (each for each in told["differences"] if each["metric"] == "failed")
         self.assertAlmostEqual(failed["difference"]["value"], 0.02, delta=0.01)
         self.assertIsNone(self.json_of("compare old.cfg new.cfg --rate 20 --seeds 1..2")["winner"])
-        for words in "old.cfg", "old.cfg new.cfg --vary retries=1,2":
-            self.command_error(f"compare {words}", 64, "missing_argument", "--vary")
+        self.command_error("compare old.cfg", 64, "missing_argument", "--vary")
+        grid = self.json_of("compare old.cfg new.cfg --vary retries=1,2 --rate 5 --seeds 1..2")
+        self.assertEqual(len(grid["values"]), 4)
         self.command_error("compare new.json new.json --fault kill", 64, "conflict", "--fault")
 
     def test_curve_draws_a_line_for_each_file(self):

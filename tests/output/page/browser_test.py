@@ -142,6 +142,22 @@ class Pages(PageCase):
                 "Object.getPrototypeOf(views[0].diagram.pen).claim = () => true")
         self.assertRegex(" ".join(self.js(LAYOUT)), 'is cut.*"Accept[^"]*" overlaps')
 
+    def test_pointing_at_a_load_gives_the_figures_of_each_line(self):
+        told = json.loads(self.ballast(
+            "curve", SCENARIOS / "guide/uneven.json", "--vary", "policy=random,least_loaded",
+            "--load", "50/s,200/s,400/s", "--requests", "2000", "--no-plot", "--no-bottleneck",
+            "--json", "--out", "curve").stdout)
+        self.open("curve/report.html")
+        box = self.js("document.querySelector('.curves svg').getBoundingClientRect().toJSON()")
+        for act, share, place in (self.browser.click, 0.2, 0), (self.browser.mouse, 0.55, 1):
+            act(box["x"] + share * box["width"], box["y"] + 50, *["Moved"] * place)
+            cells = self.texts(".readout td")
+            for line, row in zip(("random", "least_loaded"), (cells[:4], cells[4:])):
+                point = [each for each in told["values"] if each["of"] == line][place]
+                self.assertEqual(row[0], line)
+                self.assertAlmostEqual(float(row[2].split()[0]), point["p50_ns"]["value"] / 1e6,
+                                       delta=0.1)
+
     def test_keys_step_from_the_contradiction(self):
         self.show(FIGURE_8)
         self.require_headline("leader_completeness", r"n5\D+4\D+2\b")

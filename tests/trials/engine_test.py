@@ -1,0 +1,140 @@
+"""What sweep, compare, frontier and curve all get from their common engine."""
+import csv
+import json
+import shlex
+import signal
+import time
+
+import pytest
+
+from notes import require_note
+from simulator import ballast, started
+
+pytestmark = [pytest.mark.gate, pytest.mark.needs("balancing")]
+
+QUEUE = {"network": {"latency": "1us"},
+         "nodes": {"web": {"algorithm": "endpoint",
+                           "config": {"service": {"exponential": "10ms"}}}},
+         "workload": {"arrivals": {"poisson": "50/s"}, "timeout": "1h", "retry_after": None}}
+RATE = "workload.arrivals.poisson"
+STUDIES = {"compare": f"compare s.json --vary {RATE}=30/s,60/s",
+           "choice": f"compare s.json --vary {RATE}=30/s,60/s --require p99<1s",
+           "frontier": f"frontier s.json --vary {RATE}=30/s:70/s --require p50<=15ms --seeds 1..3",
+           "curve": "curve s.json --objective p99=200ms --requests 2000 --no-plot"}
+
+
+def save(folder, scenario=None, name="s.json", **more):
+    (folder / name).write_text(json.dumps({**(scenario or QUEUE), **more}))
+
+
+def answer(line, code=0):
+    return json.loads(ballast(*shlex.split(line), "--json", code=code).stdout)
+
+
+def rows_of(path):
+    with open(path, newline="") as file:
+        return list(csv.DictReader(file))
+
+
+@pytest.mark.parametrize("study", STUDIES)
+def test_an_answer_depends_neither_on_the_jobs_nor_on_breaks(folder, study):
+    save(folder)
+    whole = answer(f"{STUDIES[study]} --jobs 1 --out out")
+    assert whole["complete"]
+    assert answer(f"{STUDIES[study]} --jobs 3 --out out") == whole
+    for milliseconds in (2**power for power in range(20)):
+        part = answer(f"{STUDIES[study]} --out parts --resume --for {milliseconds}ms", (0, 2))
+        if part["complete"]:
+            break
+    assert milliseconds > 1
+    assert json.loads(json.dumps(part).replace("parts", "out")) == whole
+
+
+@pytest.mark.parametrize("study", STUDIES)
+def test_ctrl_c_writes_the_finished_runs(folder, study):
+    save(folder, duration="10s")
+    line = STUDIES[study].replace("--seeds 1..3", "").replace("2000", "20000")
+    seeds = "1..1000" if study == "curve" else "1..100000"
+    # Nothing shows how many runs have ended, so each attempt waits for longer.
+    for seconds in (0.2 * 2**power for power in range(8)):
+        with started(*line.split(), "--seeds", seeds, "--jobs", "1", "--out", "out") as process:
+            time.sleep(seconds)
+            process.send_signal(signal.SIGINT)
+            process.communicate()
+        tables = list(folder.glob("out/*.csv"))
+        if tables and any(int(row.get("runs") or row["invoked"]) for row in rows_of(tables[0])):
+            break
+    else:
+        pytest.fail("no attempt has kept a run")
+    assert process.returncode == 130
+    assert json.loads((folder / "out/summary.json").read_text())["complete"] is False
+
+
+def test_runs_grow_only_if_they_have_no_duration_and_no_incident(folder):
+    line = f"compare s.json --vary {RATE}=50/s,90/s --metrics mean"
+    save(folder)
+    busy = answer(line)["values"][1]
+    assert busy["steady"] and busy["invoked"] > 10 * 9_000
+    assert busy["mean_ns"]["low"] < 100e6 < busy["mean_ns"]["high"] < 130e6
+    for more in {"duration": "10s"}, {"faults": [{"at": "5s", "for": "1s", "pause": 1}]}:
+        save(folder, **more)
+        busy = answer(line)["values"][1]
+        assert (busy["steady"], busy["span"]) == (False, "0s..10s")
+    save(folder, faults=[{"every": "2s", "for": "10ms", "pause": 1}])
+    assert answer(line)["values"][1]["steady"]
+
+
+def test_a_run_that_has_grown_repeats_with_the_printed_command(folder):
+    save(folder)
+    told = ballast("sweep", "s.json", "--profile", "none", "--set", f"{RATE}=90/s", "--seeds", "1",
+                   "--require", "p50<1ms", "--out", "out", code=3).stdout
+    command = next(line.partition("ballast ")[2] for line in told.splitlines()
+                   if "ballast run " in line)
+    run, = rows_of(folder / "out/runs.csv")
+    assert int(run["sim_ns"]) > 20e9
+    assert answer(command, 3)["fingerprint"] == run["fingerprint"]
+
+
+def test_a_figure_that_never_settles_is_a_lower_limit_everywhere(folder):
+    save(folder, budget={"events": 200_000})
+    grid = answer(f"sweep s.json --profile none --vary {RATE}=50/s,110/s --metrics mean "
+                  "--seeds 1..6 --out out")
+    calm, overloaded = (row["mean_ns"] for row in grid["values"])
+    assert calm["low"] < 20e6 < calm["high"]
+    assert overloaded["settled"] is False and overloaded["low"] > 0 and overloaded["high"] is None
+    assert [bool(row["mean_high_ns"]) for row in rows_of(folder / "out/grid.csv")] == [True, False]
+
+
+def test_the_sides_share_the_defaults_that_the_user_has_not_varied(folder):
+    def pool(**config):
+        return {"duration": "2s", "workload": {"arrivals": {"poisson": "50/s"}},
+                "nodes": {"lb": {"algorithm": "balancer", "members": ["web"], "config": config},
+                          "web": {"count": 2, "algorithm": "endpoint"}}}
+    save(folder, pool(like="haproxy"), "a.json")
+    save(folder, pool(), "b.json")
+    shared = answer("compare a.json b.json")
+    require_note(shared, "default_shared", "tcp", setting="network.transport")
+    assert shared["values"] == answer("compare a.json b.json --set transport=tcp")["values"]
+
+
+def test_a_line_counts_successful_requests_throughout(folder):
+    save(folder, {"nodes": {"web": {"algorithm": "endpoint", "config": {"service": "10ms"}}},
+                  "workload": {},
+                  "faults": [{"at": "0s", "fail_requests": {"nodes": "web", "share": 0.3}}]})
+    line, = answer("curve s.json --objective p50=100ms --no-plot --no-bottleneck")["lines"]
+    assert 0.8 * line["capacity"] < line["within_objective"] <= line["capacity"]
+    assert line["within_objective"] == pytest.approx(0.7 * line["confirmation"]["offered"], rel=0.1)
+
+
+@pytest.mark.parametrize("line, code", [
+    ("run s.json --require p99<1ms", 3),
+    ("sweep s.json --profile none --seeds 1..2 --require p99<1ms", 3),
+    ("curve s.json --load 10/s --require p99<1ms --no-plot", 3),
+    ("compare s.json --vary count=1,2 --require p99<1ms --seeds 1..2", 3),
+    ("frontier s.json --vary count=1:2 --require p99<1ms --seeds 1..2", 3),
+    ("frontier s.json --vary count=1:2 --require p99<1s --seeds 1..2 --profile none", 0),
+    ("compare s.json --vary count=1,2 --seeds 1..2 --profile default", 0)])
+def test_the_commands_share_their_options_and_exit_codes(folder, line, code):
+    save(folder, duration="2s")
+    answer(line + " --out out", code)
+    assert (folder / "out/report.html").exists()
