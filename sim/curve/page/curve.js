@@ -65,17 +65,19 @@ function curveAxis(values, mayBeLogarithmic) {
 
 const loadOf = (point) => point.throughput.value;
 
+// A figure that has not settled stands at its lower limit, as in the tables.
+const heightOf = (figure) => (figure.settled === false ? figure.low : null) ?? figure.value;
+
 function drawnLine(line, name, x, y) {
   const points = line.steady.filter((point) => figureOf(point, name).value !== null);
-  const at = (end) => points.map((point) => {
-    const figure = figureOf(point, name);
-    const value = end === "high" && figure.low !== null ? figure.high ?? Infinity
-      : figure[end] ?? figure.value;
-    return `${x(loadOf(point))},${y(value)}`;
-  });
+  const at = (some, height) =>
+    some.map((point) => `${x(loadOf(point))},${y(height(figureOf(point, name)))}`);
+  const banded = points.filter((point) => !isLimit(figureOf(point, name)));
+  const band = [...at(banded, ({ low, value }) => low ?? value),
+    ...at(banded, ({ low, high, value }) => (low === null ? value : high ?? Infinity)).reverse()];
   const mark = (point) => {
     const figure = figureOf(point, name);
-    const place = `translate(${x(loadOf(point))},${y(figure.value)})`;
+    const place = `translate(${x(loadOf(point))},${y(heightOf(figure))})`;
     const isConfirmed = line.confirmation && line.confirmation.throughput === loadOf(point);
     return [
       isLimit(figure) ? shape("path", { d: "M-4,3h8L0,-5z", transform: place, class: "limit" })
@@ -83,8 +85,8 @@ function drawnLine(line, name, x, y) {
       isConfirmed && shape("circle", { r: 7, transform: place, class: "limit" })];
   };
   return shape("g", { fill: line.colour, stroke: line.colour },
-    shape("polygon", { points: [...at("low"), ...at("high").reverse()].join(" "), class: "band" }),
-    shape("polyline", { points: at("value").join(" "), fill: "none" }), points.map(mark));
+    shape("polygon", { points: band.join(" "), class: "band" }),
+    shape("polyline", { points: at(points, heightOf).join(" "), fill: "none" }), points.map(mark));
 }
 
 // `pointAt` hears the load under the pointer. Returns the panel, and a function that marks a load.
@@ -98,7 +100,7 @@ function curvePanel(result, lines, name, pointAt) {
   const capacities = lines.map((line) => line.capacity);
   const loads = curveAxis(lines.flatMap((line) => line.steady.map(loadOf)),
     Math.max(...capacities) > 3 * Math.min(...capacities));
-  const values = curveAxis([...figures.map((each) => each.value), bound ?? figures[0].value],
+  const values = curveAxis([...figures.map(heightOf), bound ?? figures[0].value],
     unit === "duration");
   const x = (load) => left + loads.share(load) * (width - left - right);
   const y = (value) => height - bottom
@@ -114,7 +116,7 @@ function curvePanel(result, lines, name, pointAt) {
     loads.ticks.map((tick) => label(threeDigits(tick), x(tick), height - bottom + 16, "middle")),
     label("successful requests per second", (left + width) / 2, height - 6, "middle"),
     bound !== undefined && [level(bound, "objective"),
-      label(`objective: ${amountText(bound, unit)}`, left + 4, y(bound) - 4, "start")],
+      label("objective", left + 4, y(bound) - 4, "start")],
     lines.map((line) => drawnLine(line, name, x, y)), cursor);
   picture.onpointermove = picture.onpointerdown = (event) => {
     const box = picture.getBoundingClientRect();

@@ -24,8 +24,8 @@ function resultTable({ title, rows: [headings, ...rows], footnotes }, index) {
 export function resultPanel({ result, tables, explanation, picture }) {
   const explained = explanation.map((text) => element(text[0] === " " ? "p.item" : "p", text));
   // A list would push the picture off the screen.
-  const isList = (Boolean(picture) || drawings.length > 0)
-    && explanation.some((text) => text[0] === " ");
+  const isList = drawings.length > 0
+    || (Boolean(picture) && explanation.some((text) => text[0] === " "));
   const [answer, ...details] = tables.map(resultTable);
   return [
     element("p", element("b", result.scenario), element("span.muted", ` · ${result.method}`)),
