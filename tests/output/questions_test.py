@@ -256,6 +256,13 @@ class Outages(Case):
         self.assertGreater(told["metrics"]["lost_writes"], 0)
         self.assertNotIn("lost_writes", told.get("lower_limits", []))
 
+    def test_asking_for_lost_writes_leaves_the_keys_that_the_file_has_set(self):
+        scenario = {"duration": "2s", "nodes": {"db": {"count": 3, "algorithm": "raft"}},
+                    "workload": {"write_once": False}}
+        self.play(scenario, 0, options="--metrics lost_writes")
+        workload = json.loads((self.folder / "out/scenario.resolved.json").read_text())["workload"]
+        self.assertTrue(workload["final_reads"] and not workload["write_once"])
+
     def test_a_bound_on_lost_writes_is_not_met_if_the_final_reads_fail(self):
         scenario = simulator.shipped("replication/failover") | {"expect": {"lost_writes": 0}}
         scenario["workload"] |= {"write_once": True, "final_reads": {"at": "4s"}}

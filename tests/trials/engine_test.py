@@ -138,3 +138,9 @@ def test_the_commands_share_their_options_and_exit_codes(folder, line, code):
     save(folder, duration="2s")
     answer(line + " --out out", code)
     assert (folder / "out/report.html").exists()
+
+
+def test_a_bound_on_the_mean_of_a_selection_brings_its_failures(folder):
+    save(folder, duration="2s")
+    told = answer("frontier s.json --vary count=1:2 --require mean{from:1s}<1s --seeds 1..2")
+    assert told["asked_metrics"] == ["mean{from:1s}", "failed{from:1s}"]
