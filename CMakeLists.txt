@@ -1,12 +1,19 @@
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(ballast VERSION 0.4.0 LANGUAGES CXX)
+
+# conda-forge has no cross compiler of version 16.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16
+    AND NOT CMAKE_CROSSCOMPILING)
+  message(FATAL_ERROR "Ballast needs g++ 16 or later, but ${CMAKE_CXX_COMPILER} is version "
+    "${CMAKE_CXX_COMPILER_VERSION}. See scenarios/guide/how-to/install.md.")
+endif()
 
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, Debug or RelWithDebInfo" FORCE)
 endif()
 # A warning of a compiler that CI does not use must not stop a user's build.
 set(strict OFF)
-if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 14)[.]")
+if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16|Clang 22)[.]")
   set(strict ${PROJECT_IS_TOP_LEVEL})
 endif()
 option(BALLAST_WERROR "Treat warnings as errors" ${strict})
@@ -35,14 +42,12 @@ endif()
 if(NOT DEFINED CMAKE_UNITY_BUILD)
   set(CMAKE_UNITY_BUILD ON)
 endif()
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are none, and a scan prevents unity builds.
 
 find_package(Threads REQUIRED)
-if(POLICY CMP0167)
-  cmake_policy(SET CMP0167 NEW)  # Boost's own package file replaces CMake's module
-endif()
 find_package(Boost 1.74 REQUIRED)
 find_package(nlohmann_json 3.11 REQUIRED)
 find_package(CLI11 2.1 REQUIRED)
@@ -50,7 +55,7 @@ include(sim/cmake/optional.cmake)
 
 # Everything that reaches the files of users. Determinism forbids fused multiply-add.
 add_library(ballast_contract INTERFACE)
-target_compile_features(ballast_contract INTERFACE cxx_std_20)
+target_compile_features(ballast_contract INTERFACE cxx_std_23)
 target_compile_options(ballast_contract INTERFACE -ffp-contract=off)
 if(NOT PROJECT_IS_TOP_LEVEL)
   set(hide_warnings SYSTEM)
@@ -67,14 +72,11 @@ target_compile_options(ballast_flags INTERFACE
   # __FILE__ names a place in the source tree, so that a compiler cache serves every clone.
   -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=
   $<$<BOOL:${BALLAST_WERROR}>:-Werror>
-  # GCC 12 sees uninitialised values in moves of std::variant that are not there.
-  $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>
+  # GCC sees uninitialised values in the standard library that are not there. It also accuses
+  # functions that take a temporary and return a reference to something else.
+  "$<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized;-Wno-dangling-reference>"
   # GCC collects its garbage only above 512 MB, which saves time and changes no code.
   $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
-  # This warning accuses functions that take a temporary and return a reference to something else.
-  target_compile_options(ballast_flags INTERFACE -Wno-dangling-reference)
-endif()
 if(BALLAST_SANITIZE)
   if(NOT BALLAST_SANITIZE MATCHES "^[a-z,-]+$")
     message(FATAL_ERROR "BALLAST_SANITIZE is ${BALLAST_SANITIZE}; expected names, such as address")

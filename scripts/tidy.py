@@ -126,7 +126,7 @@ def symbols_self_test():
         return ["symbols: no compiler or no nm on this machine"]
     with tempfile.TemporaryDirectory() as folder:
         path = pathlib.Path(folder, "planted.o")
-        subprocess.run([compiler, "-std=c++20", "-O2", "-x", "c++", "-c", "-", "-o", str(path)],
+        subprocess.run([compiler, "-std=c++23", "-O2", "-x", "c++", "-c", "-", "-o", str(path)],
                        input=symbols.PLANT, text=True, check=True)
         seen = [symbol for _, symbol, _ in symbols.findings([str(path)])]
     return [f"symbols: does not see {planted}" for planted in symbols.PLANTED

@@ -33,7 +33,7 @@ jobs:
     runs-on: ubuntu-latest
     container:
       image: debian:12
-      # The test of Slurm needs a network namespace, and clang's sanitizers need the sysctl below.
+      # The test of Slurm needs a network namespace.
       options: --init --privileged
     timeout-minutes: 300
     steps:
@@ -41,13 +41,6 @@ jobs:
       - uses: ./.github/actions/compiler-cache
         with:
           name: debian-12
-      - name: Randomise no more address bits than the sanitizers of clang 14 can bear
-        run: echo 28 >/proc/sys/vm/mmap_rnd_bits
-      - if: contains(fromJSON('["conda", "collector", "long"]'), matrix.step.name)
-        uses: mamba-org/setup-micromamba@v2
-        with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
       - run: scripts/nightly --for ${{ matrix.step.budget }} ${{ matrix.step.name }}
       - if: always()
         uses: actions/upload-artifact@v4

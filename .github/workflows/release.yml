@@ -35,6 +35,7 @@ jobs:
             echo "::error::scenarios/guide/reference/changelog.md has no section $version."
             exit 1
           fi
+      - uses: ./.github/actions/toolchain
       - name: Build, and test the packages
         run: |
           scripts/setup --test --plot --release

@@ -236,8 +236,7 @@ class Parser {
     }
     while (e.word == "label_join" && accept(",")) e.operands.push_back(text());
     if (e.word == "label_replace") e.pattern = pattern(e.operands[4].word);
-    if (takes.find('t') != std::string_view::npos &&
-        !is_label_name(e.operands[takes.find('t')].word))
+    if (takes.contains('t') && !is_label_name(e.operands[takes.find('t')].word))
       fail("the name of a label in the call that ends");
     expect(")");
   }
@@ -346,7 +345,7 @@ class Parser {
       arguments(e, each.takes);
       return e;
     }
-    if (other_functions.find(" " + word + " ") != std::string_view::npos) refuse(in_quotes(word));
+    if (other_functions.contains(" " + word + " ")) refuse(in_quotes(word));
     for (const Function& each : aggregations) known.push_back(each.name);
     throw Error{in_quotes(word) + " is not a function" + suggestion(word, known)};
   }

@@ -58,7 +58,7 @@ TypeInfo make_type_info(Type<Period>, const Limits&) { return TypeInfo::of(TypeI
 
 std::string Rule::problem() const {
   if (alert.empty() == record.empty()) return "a rule needs either \"alert\" or \"record\"";
-  if (alert.find('\0') != std::string::npos) return "the name of an alert holds no zero byte";
+  if (alert.contains('\0')) return "the name of an alert holds no zero byte";
   if (alert.empty() && !is_name(record))
     return "the name of a recording rule consists of letters, digits, _ and :";
   if (alert.empty() && (pending_for + keep_firing_for > 0_s || annotations != Labels()))

@@ -29,9 +29,7 @@ bool is_name(std::string_view text) {
   return !text.empty() && text[0] > '9';
 }
 
-bool is_label_name(std::string_view text) {
-  return is_name(text) && text.find(':') == std::string_view::npos;
-}
+bool is_label_name(std::string_view text) { return is_name(text) && !text.contains(':'); }
 
 std::string_view Labels::operator[](std::string_view name) const {
   for (std::string_view rest = text_; !rest.empty();) {
@@ -90,7 +88,7 @@ bool read(const Value& v, Labels& out, Reader& r, const Limits&) {
   bool good = true;
   out = {};
   const auto read_label = [&](std::string_view name, const Value& value) {
-    if (name.empty() || name.find('\0') != std::string_view::npos) {
+    if (name.empty() || name.contains('\0')) {
       good = r.error(ErrorCode::wrong_value, value.key_at,
                      in_quotes(name) + " is not a label name; expected a text");
     } else if (!value.is(Value::Kind::string)) {

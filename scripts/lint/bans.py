@@ -76,15 +76,6 @@ BANS = [
     Ban("file", include("fstream|filesystem"), "commands, scenarios and results own the files",
         "#include <fstream>",
         rf"(sim/(?!{COMMANDS}|output/|replay/|scenario/|stored/|\w+/results/)|algorithms/)"),
-    Ban("later compiler",
-        include("format|print|expected|source_location|stacktrace|generator|flat_map|mdspan")
-        + r"|\bstd::(ranges::)?views::",
-        "what both g++ 12 and clang 14 build", "#include <format>", CXX),
-    # Clang 14 cannot instantiate the subrange of libstdc++ 12, which these algorithms return.
-    Ban("subrange",
-        r"\branges::(subrange|equal_range|find_end|(stable_)?partition|remove(_if)?|rotate"
-        r"|search(_n)?|unique)\b",
-        "the algorithm that takes iterators", "std::ranges::unique(all);", CXX),
     Ban("using namespace std", r"\busing namespace std\b", "std:: in full", "using namespace std;",
         CXX),
 ]

@@ -100,7 +100,7 @@ def new_files() -> list[Path]:
 
 # C has no entry in compile_commands.json. These flags follow images.cmake, which also generates a
 # header.
-C_FLAGS = ["-xc", "-std=gnu11", "-D_GNU_SOURCE", f"-I{ROOT}", f"-I{BUILD}/sim/images"]
+C_FLAGS = ["-xc", "-std=gnu23", "-D_GNU_SOURCE", f"-I{ROOT}", f"-I{BUILD}/sim/images"]
 DOES_NOT_COMPILE = "[clang-diagnostic-error]"
 
 
@@ -141,8 +141,9 @@ def flags_of_folder(folder: Path, sources: dict[Path, list[str]]) -> list[str]:
 def clang_tidy(unit: Path, flags: list[str]) -> list[str]:
     # The C code serves system calls, which pass addresses as integers.
     checks = ["--checks=-performance-no-int-to-ptr"] if "-xc" in flags else []
-    code, output = run("clang-tidy", "--quiet", "--config-file=.clang-tidy", *checks, unit, "--",
-                       "-w", *flags)
+    gcc = Path(output_of("g++", "-print-libgcc-file-name")).parent  # See sim/cmake/clang.cmake.
+    code, output = run("clang-tidy-22", "--quiet", "--config-file=.clang-tidy", *checks, unit, "--",
+                       "-w", f"--gcc-install-dir={gcc}", *flags)
     reports = reports_in(output, r"(?:\S.*:\d+:\d+: )?(?:error|warning): ")
     if code not in (0, 1) or (code == 1 and not reports):
         sys.exit(f"clang-tidy has failed on {unit}:\n{output}")

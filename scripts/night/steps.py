@@ -411,10 +411,11 @@ def aarch64(night, job):
     """64-bit Arm must give the same fingerprints"""
     install(job, "--aarch64")
     build_preset(night, job, "aarch64", "all")
+    cross = "build/tools/aarch64/aarch64-conda-linux-gnu"
     golden = "tests/scenarios/fingerprints.txt"
     job.run("bash", "-o", "pipefail", "-c",
-            f"cut -d ' ' -f 2 {golden} | xargs qemu-aarch64 -L /usr/aarch64-linux-gnu "
-            f"build/aarch64/ballast fingerprints | diff {golden} -")
+            f"cut -d ' ' -f 2 {golden} | xargs qemu-aarch64 -L {cross}/sysroot "
+            f"-E LD_LIBRARY_PATH={cross}/lib build/aarch64/ballast fingerprints | diff {golden} -")
 
 
 @step(20 * MINUTE)

@@ -65,7 +65,7 @@ void split_cells(std::string_view line, CsvRow& row) {
 
 std::optional<std::int64_t> parse_instant(std::string_view text) {
   const auto skip = [&](std::string_view any) {
-    const bool found = !text.empty() && any.find(text[0]) != std::string_view::npos;
+    const bool found = !text.empty() && any.contains(text[0]);
     if (found) text.remove_prefix(1);
     return found;
   };

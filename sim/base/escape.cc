@@ -81,7 +81,7 @@ std::string github(std::string_view text, std::string_view special) {
   static constexpr char hex[] = "0123456789ABCDEF";
   std::string out;
   for_each_character(text, [&](const Character& c) {
-    if (c.code < 0x80 && special.find(c.bytes) != std::string_view::npos) {
+    if (c.code < 0x80 && special.contains(c.bytes)) {
       out += '%';
       out += hex[c.code >> 4];
       out += hex[c.code & 15];
@@ -121,7 +121,7 @@ std::string shell_quoted(std::string_view word) {
   if (!word.empty() && word.find_first_not_of(plain) == std::string_view::npos) {
     return std::string(word);
   }
-  if (!any_hidden(word) && word.find("##[") == std::string_view::npos) {
+  if (!any_hidden(word) && !word.contains("##[")) {
     std::string quoted = "'";
     for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
     return quoted + "'";

@@ -141,7 +141,7 @@ std::string example_at(const FormatPlace& place) {
   if (!place.written_example.empty()) return place.written_example;
   std::string example = example_of(*place.type);
   // The types do not tell which texts are valid, or how many elements a list needs.
-  if (example.find("NAME") != std::string::npos || place.type->kind == Shape::list) return {};
+  if (example.contains("NAME") || place.type->kind == Shape::list) return {};
   if (place.field == nullptr) return example;
   // A default is a realistic value, whereas a made-up number may be an absurd one.
   const std::string& usual = place.field->default_json;

@@ -3,7 +3,6 @@
 #include <tuple>
 #include <utility>
 
-#include "sim/base/assert.h"
 #include "sim/base/escape.h"
 #include "sim/base/read.h"
 #include "sim/base/sentence.h"
@@ -33,9 +32,6 @@ struct StoredNote {
 };
 
 }  // namespace
-
-// Clang 14 leaves some calls of a consteval constructor to the running program, so this must exist.
-void a_note_needs_a_code_in_snake_case() { SIM_ASSERT(false, "a note has a code in snake_case"); }
 
 Note::Note(NoteCode its_code, std::string its_message, std::string its_setting)
     : code(its_code.text()), message(std::move(its_message)), setting(std::move(its_setting)) {}

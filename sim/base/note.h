@@ -21,7 +21,7 @@ class Reader;
 struct Limits;
 struct Value;
 
-// This function is not constexpr, so the compiler's error names it if a code is wrong.
+// This function is never defined, so the compiler's error names it if a code is wrong.
 void a_note_needs_a_code_in_snake_case();
 
 // A literal in snake_case. The compiler checks it, so a message cannot take the place of a code.

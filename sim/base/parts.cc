@@ -5,7 +5,7 @@ namespace ballast {
 std::string needs_absent_part(std::string_view word) {
   std::string names;
   for (const AbsentPart& part : absent_parts()) {
-    if (part.words.find(" " + std::string(word) + " ") == std::string_view::npos) continue;
+    if (!part.words.contains(" " + std::string(word) + " ")) continue;
     names.append(names.empty() ? "" : " or ").append(part.name);
   }
   if (names.empty()) return {};

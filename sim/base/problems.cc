@@ -87,7 +87,7 @@ Snippet snippet(std::string_view line, std::uint32_t column) {
 
 std::string question_of(const Problem& problem) {
   if (const std::string& path = problem.help.move_to; !path.empty()) {
-    const bool is_top_level = path.find('.') == std::string::npos;
+    const bool is_top_level = !path.contains('.');
     return " did you mean " + visible(path) + (is_top_level ? ", at the top level?" : "?");
   }
   return problem.suggestion.empty() ? "" : " did you mean " + in_quotes(problem.suggestion) + "?";

@@ -245,7 +245,7 @@ Description describe_setting(const std::string& path) {
   std::vector<OptionRow> rows = option_rows(type);
   std::erase_if(rows, [&](const OptionRow& row) {
     return path == "faults" || path == "check" ? row.path != row.key()
-                                               : row.path.find("config.") != std::string::npos;
+                                               : row.path.contains("config.");
   });
   const std::string head = type.fields.empty()
                                ? paragraph(option_rows(TypeInfo::object("", "", {*field})).front())
@@ -380,7 +380,7 @@ Descriptions describe_any_item(const std::string& name) {
   if (!is_top_key && !of_keys.empty()) add(of_keys.front(), "key " + name);
   found.insert(found.begin(), terms.begin(), terms.end());
   const bool is_option = find_algorithm(name.substr(0, name.find('.'))) != nullptr;
-  if (found.empty() && name.find('.') != std::string::npos && !is_option) {
+  if (found.empty() && name.contains('.') && !is_option) {
     return describe_items(*find_kind("scenario"), name);
   }
   if (found.empty()) {

@@ -35,7 +35,7 @@ bool joins_the_source(const std::string& folder) {
 // Adds a CMake project and the step that builds it. Returns the command of the resulting simulator.
 std::string add_cpp_project(Starter& starter, const std::string& folder) {
   const std::string& name = starter.name;
-  if (name.find('-') != std::string::npos) reject_value("NAME", name, "a name without -, for C++");
+  if (name.contains('-')) reject_value("NAME", name, "a name without -, for C++");
   if (joins_the_source(folder)) return "scripts/ballast";
   copy_files(starter, "sim/cli/starters/project/", folder);
   const std::string build = shell_quoted(folder + "/build");

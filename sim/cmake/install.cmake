@@ -26,6 +26,7 @@ install(FILES algorithms/common/hashing.h DESTINATION ${headers}/algorithms/comm
 install(DIRECTORY scenarios DESTINATION ${shared} PATTERN external EXCLUDE)
 install(FILES sim/cmake/add_simulator.cmake DESTINATION ${shared}/sim/cmake)
 install(FILES .github/actions/sweep/action.yml DESTINATION ${shared}/action)
+install(PROGRAMS .github/actions/sweep/toolchain DESTINATION ${shared}/action)
 
 set(staged ${PROJECT_BINARY_DIR}/package)
 configure_package_config_file(sim/cmake/ballast-config.cmake.in ${staged}/ballast-config.cmake

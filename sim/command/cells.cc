@@ -11,7 +11,7 @@ namespace {
 
 // Calls `take` for each side that leaves the key open and lacks the `special` default, if another
 // such side has it. `take` returns the new value as --set takes it.
-void share(std::span<CellPlan> sides, const std::string& path, bool OpenKeys::*key,
+void share(std::span<CellPlan> sides, const std::string& path, bool OpenKeys::* key,
            const auto& is_special, const auto& take) {
   const auto has_it = [&](const CellPlan& side) {
     return side.scenario.open_keys.*key && is_special(side.scenario);

@@ -24,8 +24,7 @@ std::vector<Metric> nameable_metrics_of_all(std::span<const Scenario> scenarios)
 std::vector<std::string> names_in(const std::string& list) {
   std::vector<std::string> names;
   for (const std::string& part : parts_between(',', list)) {
-    if (!names.empty() && names.back().find('{') != std::string::npos &&
-        !names.back().ends_with('}')) {
+    if (!names.empty() && names.back().contains('{') && !names.back().ends_with('}')) {
       names.back() += "," + part;
     } else {
       names.push_back(part);

@@ -30,8 +30,7 @@ enum class ChildOutput : std::uint8_t { shown, only_errors, hidden };
 // Returns the exit status; nothing if the program cannot start or a signal ends it.
 std::optional<int> run_to_end(std::vector<std::string> words, const std::string& folder,
                               ChildOutput output) {
-  if (words[0].find('/') != std::string::npos)
-    words[0] = std::filesystem::absolute(words[0]).string();
+  if (words[0].contains('/')) words[0] = std::filesystem::absolute(words[0]).string();
   std::vector<char*> pointers;
   for (std::string& word : words) pointers.push_back(word.data());
   pointers.push_back(nullptr);

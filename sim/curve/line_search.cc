@@ -55,7 +55,7 @@ class LoadBoundary : public Boundary {
   const LoadCells::Measured& at(Rung rung) const { return cells_.at(load_at(rung)); }
 
  protected:
-  LoadBoundary(LoadCells& cells, const Ladder& ladder, Certainty CurvePoint::*claim, Effort effort,
+  LoadBoundary(LoadCells& cells, const Ladder& ladder, Certainty CurvePoint::* claim, Effort effort,
                Rung unclear_rungs)
       : Boundary(std::ssize(ladder) - 1, effort, unclear_rungs),
         cells_(cells),
@@ -96,7 +96,7 @@ class LoadBoundary : public Boundary {
 
  private:
   const Ladder& ladder_;
-  Certainty CurvePoint::*claim_;
+  Certainty CurvePoint::* claim_;
 };
 
 // --- The capacity --------------------------------------------------------------------------------

@@ -41,7 +41,7 @@ struct OnLinks {
 template <class Condition>
 struct LinkConditionFault : Condition, OnLinks {
   static constexpr std::string_view name = Condition::name;
-  static constexpr FaultProperties properties{};
+  static constexpr auto properties = FaultProperties();  // GCC 16.2 crashes on braces here.
   static constexpr std::string_view doc = Condition::doc;
   static constexpr auto fields = Condition::fields + OnLinks::fields;
 };

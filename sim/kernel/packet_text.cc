@@ -41,7 +41,7 @@ bool is_header(std::string_view line) {
 // A packet may hold several messages, or begin in the middle of one. So any line may be a header,
 // except a single one without its end. A first line before a header may be the rest of another.
 std::string without_headers(std::string_view text) {
-  if (text.find('\n') == std::string_view::npos) return std::string(text);
+  if (!text.contains('\n')) return std::string(text);
   std::string kept;
   for (bool is_first = true; !text.empty(); is_first = false) {
     const std::string_view line = text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
@@ -146,8 +146,7 @@ std::string postgres_message_text(char type, std::string_view body) {
       return is_tag ? shown_part(tag) : "";
     }
     case 'E':
-      return body.find(std::string_view("\0M", 2)) == std::string_view::npos ? ""
-                                                                             : error_text(body);
+      return !body.contains(std::string_view("\0M", 2)) ? "" : error_text(body);
     default:
       return {};
   }
@@ -163,8 +162,7 @@ std::optional<std::string> postgres_text(std::string_view bytes) {
     const char type = bytes.front();
     bytes.remove_prefix(1);
     const std::uint32_t length = take_number(bytes, 4);
-    if (types.find(type) == std::string_view::npos || length < 4 || length >= longest_message)
-      return {};
+    if (!types.contains(type) || length < 4 || length >= longest_message) return {};
     parts.push_back(postgres_message_text(type, bytes.substr(0, length - 4)));
     bytes.remove_prefix(std::min<std::size_t>(length - 4, bytes.size()));
   }

@@ -6,7 +6,7 @@
 namespace ballast {
 namespace {
 
-// Fields are compared by name. GCC 12 gives each translation unit its own copy of a list of fields
+// Fields are compared by name. GCC may give each translation unit its own copy of a list of fields
 // that holds a lambda, so their addresses differ.
 bool has_field(const ChangedFields& fields, std::string_view name) {
   return std::ranges::count(fields, name, &FieldSpec::name) > 0;

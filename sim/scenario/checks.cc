@@ -15,8 +15,7 @@ bool read_excepted(const Value& v, CheckSpec& check, Reader& r) {
   if (!v.is(Value::Kind::string)) return r.wrong(v, "the name of a check");
   const std::vector<std::string_view> names = check_names();
   if (std::ranges::count(names, v.text) == 0) {
-    const bool is_misspelt =
-        v.text.find(' ') == std::string::npos && !closest(v.text, names).empty();
+    const bool is_misspelt = !v.text.contains(' ') && !closest(v.text, names).empty();
     if (is_misspelt || !needs_absent_part(v.text).empty()) return r.unknown(v.at, v.text, names);
     return r.error(
         ErrorCode::unknown_name, v.at,

@@ -102,7 +102,7 @@ struct Outline {
     if (name == "<node") nodes.push_back({at, id_in(part.substr(0, end))});
     if (name == "<edge") edges.push_back({at, {}});
     if (part.starts_with("<!")) {
-      const bool is_plain = depth == 0 && part.find('[') == std::string_view::npos;
+      const bool is_plain = depth == 0 && !part.contains('[');
       return is_plain ? "" : "declarations are not supported here";
     }
     const bool is_empty = end == part.find('>') && part[end - 1] == '/';

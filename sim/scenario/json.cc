@@ -93,9 +93,7 @@ class Cursor {
     const auto digits = [&] {
       while (i < text.size() && is_digit(text[i])) ++i;
     };
-    const auto at = [&](std::string_view any) {
-      return i < text.size() && any.find(text[i]) != std::string_view::npos;
-    };
+    const auto at = [&](std::string_view any) { return i < text.size() && any.contains(text[i]); };
     if (at("0")) {
       ++i;
     } else {
@@ -301,16 +299,16 @@ bool Builder::parse_error(const JsonError& error) {
     cursor_.advance_to(std::min(text_.size(), text_.find_last_not_of(" \t\r\n") + 1));
     return fail(ErrorCode::syntax, "not JSON: the text ends too early" + expected);
   }
-  if (found.find("missing closing '*/'") != std::string::npos) {
+  if (found.contains("missing closing '*/'")) {
     cursor_.skip_to_value();
     return fail(ErrorCode::syntax, "not JSON: a comment without an end");
   }
   std::string why = found + expected;
-  if (found.find("unexpected") == std::string::npos && !error.overflow) {
+  if (!found.contains("unexpected") && !error.overflow) {
     // Within a token: the last character that was read is the wrong one, or in text that is not
     // UTF-8 the start of the character that it does not continue.
     std::size_t wrong = std::min(error.offset - 1, text_.size());
-    if (found.find("UTF-8") != std::string::npos) {
+    if (found.contains("UTF-8")) {
       why = "this character is not UTF-8";
       std::size_t lead = wrong;
       while (lead > 0 && wrong - lead < 3 && (byte_at(lead - 1) & 0xC0) == 0x80) --lead;

@@ -178,7 +178,7 @@ std::string_view Requirement::sign() const { return signs[static_cast<std::size_
 bool Requirement::is_met_by(std::uint64_t value) const {
   if (is_failed_latency(metric.unit, value)) return false;
   const char found = value < bound ? '<' : value > bound ? '>' : '=';
-  return sign().find(found) != std::string_view::npos;
+  return sign().contains(found);
 }
 
 // The answer of a bound changes only next to it.

@@ -78,7 +78,7 @@ bool parse_stamp(std::string_view text, std::string_view unit, LoggedRequest& ou
     const std::optional<std::int64_t> instant = parse_instant(text);
     stamp = instant ? Duration{*instant} : parse_duration(std::string(text) + "s").value;
     if (stamp && *stamp <= latest_relative_time) return false;  // a unit was forgotten
-    out.has_fraction = text.find('.') != std::string_view::npos;
+    out.has_fraction = text.contains('.');
   }
   out.stamp = stamp.value_or(Duration{});
   return stamp && stamp->ns >= 0;

@@ -179,7 +179,7 @@ std::optional<std::string> ScenarioEditor::full_path(const std::string& name, Po
 void ScenarioEditor::lengthen_bodies(std::string_view path) {
   std::vector<std::string_view> steps;
   Value* place = &tree_;
-  while (path.find('.') != std::string_view::npos) {
+  while (path.contains('.')) {
     steps.push_back(first_step(path));
     path.remove_prefix(steps.back().size() + 1);
     place = child_at(place, steps.back());

@@ -96,7 +96,7 @@ void replace_timers(Value& scenario, StoredFile& file) {
   }
   for (const Value* algorithm : all_at(scenario, "nodes.*.algorithm")) {
     if (algorithm->text == "swim") gone.emplace_back("deadline");
-    if (algorithm->text.find("lock") != std::string::npos) gone.emplace_back("alarm");
+    if (algorithm->text.contains("lock")) gone.emplace_back("alarm");
   }
   for (Value* options : all_at(scenario, "faults.*.fire_timer")) {
     const std::string timer = text_at(*options, "timer");

@@ -169,7 +169,7 @@ void let_dots_match_newlines(Value& scenario, StoredFile&) {
   for (const std::string_view path : {"nodes.*.client.failed", "nodes.*.client.operations.*.value",
                                       "nodes.*.client.operations.*.absent"}) {
     for (Value* pattern : all_at(scenario, path)) {
-      if (pattern->text.find('.') != std::string::npos) pattern->text.insert(0, "(?s)");
+      if (pattern->text.contains('.')) pattern->text.insert(0, "(?s)");
     }
   }
 }

@@ -29,8 +29,7 @@ void name_ends_in_summary(Value& summary, StoredFile&) {
 void widen_known_exits(Value& scenario, StoredFile&) {
   for (Value* list : all_at(scenario, "known_failures")) {
     for (Value entry : std::vector(list->children)) {
-      if (!entry.text.starts_with("exit of ") || entry.text.find(": ") != std::string::npos)
-        continue;
+      if (!entry.text.starts_with("exit of ") || entry.text.contains(": ")) continue;
       entry.text += ": *";
       list->children.push_back(entry);
     }

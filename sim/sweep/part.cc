@@ -15,8 +15,7 @@ namespace {
 
 // Whether the text is a plain folder name. An untrusted part.json must not point elsewhere.
 bool is_folder_name(std::string_view text) {
-  return text.find('/') == std::string_view::npos &&
-         text.find_first_not_of('.') != std::string_view::npos;
+  return !text.contains('/') && text.find_first_not_of('.') != std::string_view::npos;
 }
 
 // Whether the words are options that change a scenario, each with its value. A command that Ballast

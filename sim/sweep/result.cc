@@ -90,8 +90,8 @@ std::string SweepResult::why_template_is_untested() const {
       std::ranges::count(sum_.claims, drivers_assert_claim, &ClaimTotal::name) > 0;
   std::vector<std::string> names;
   for (const CommandTally& each : sum_.tallies.commands) {
-    const bool is_endless_driver = has_passed_assertion && each.skipped == 0 &&
-                                   each.command.find("_driver_") != std::string::npos;
+    const bool is_endless_driver =
+        has_passed_assertion && each.skipped == 0 && each.command.contains("_driver_");
     if (each.never_finishes() && !is_endless_driver) names.push_back(visible(each.command));
   }
   return names.empty() ? "" : first_few(names) + " never finished";

@@ -120,7 +120,7 @@ TEST_CASE("a distribution is one definition in the schema and one word in a tabl
       TypeInfo::object("x", "",
                        {FieldInfo::optional("a", info, ""), FieldInfo::optional("b", info, "")}),
       "T");
-  CHECK(schema.find("\"$ref\": \"#/definitions/distribution\"") != std::string::npos);
+  CHECK(schema.contains("\"$ref\": \"#/definitions/distribution\""));
   CHECK(schema.find("\"lognormal\"") == schema.rfind("\"lognormal\": {"));
 }
 

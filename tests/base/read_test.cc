@@ -394,7 +394,7 @@ TEST_CASE("a name of any length and content leaves sentences readable") {
   const std::string key = "\\u001b[31m" + std::string(1'000'000, 'x');
   const std::string problem = problem_of<std::vector<Retry>>("[{\"" + key + "\": 1}]");
   CHECK(problem.size() < 200);
-  CHECK(problem.find("\\u001b[31mxxx") != std::string::npos);
+  CHECK(problem.contains("\\u001b[31mxxx"));
   CHECK(problem.find('\x1b') == std::string::npos);
 }
 

@@ -131,10 +131,10 @@ TEST_CASE("a schema contains a definition once, however often it is used") {
     ++patterns;
   }
   CHECK(patterns == 1);
-  CHECK(text.find("\"$schema\": \"http://json-schema.org/draft-07/schema#\"") != std::string::npos);
-  CHECK(text.find("\"description\": \"A root.\"") != std::string::npos);
-  CHECK(text.find("\"default\": \"1ms\"") != std::string::npos);
-  CHECK(text.find("\"required\": [\n    \"c\"\n  ]") != std::string::npos);
+  CHECK(text.contains("\"$schema\": \"http://json-schema.org/draft-07/schema#\""));
+  CHECK(text.contains("\"description\": \"A root.\""));
+  CHECK(text.contains("\"default\": \"1ms\""));
+  CHECK(text.contains("\"required\": [\n    \"c\"\n  ]"));
 }
 
 TEST_CASE("a tree composed by hand describes named alternatives as the reader takes them") {

@@ -127,7 +127,7 @@ class Project(unittest.TestCase):
                                      ("Options", "window", "double")):
             changed = re.sub(rf"(struct {struct} .*)", rf"\1 {kind} x;", source)
             changed = changed.replace(f"&{struct}::{member}", f"&{struct}::x")
-            said = simulator.call(simulator.COMPILER, "-std=c++20", "-fsyntax-only", f"-I{ROOT}",
+            said = simulator.call(simulator.COMPILER, "-std=c++23", "-fsyntax-only", f"-I{ROOT}",
                                   "-xc++", "-", input=changed, code=1).stderr
             error, = [line for line in said.splitlines() if "error:" in line]
             self.assertIn("Ratio", error)

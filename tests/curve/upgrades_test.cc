@@ -62,8 +62,8 @@ TEST_CASE("every field that is marked as a limit is tried as the bottleneck") {
       CHECK(upgrade != upgrades.end());
       if (upgrade == upgrades.end() || options.empty()) continue;
       const std::string doubled = resolved_json(upgrade->scenario);
-      CHECK(doubled.find("842") != std::string::npos);
-      CHECK(doubled.find("423") == std::string::npos);
+      CHECK(doubled.contains("842"));
+      CHECK(!doubled.contains("423"));
       ++tried;
     }
   }

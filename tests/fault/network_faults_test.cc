@@ -147,8 +147,8 @@ TEST_CASE("correct Raft and Paxos are safe under each network fault" * needs({"p
     CHECK(raft.fired > 0);
     CHECK(acted(raft, c) > 0);
     // Paxos has no leader, and is done soon.
-    if (c.fault.find("leader") != std::string::npos || c.name == "constrained_election" ||
-        c.name == "star" || c.name == "two_leaf" || c.name == "links_only") {
+    if (c.fault.contains("leader") || c.name == "constrained_election" || c.name == "star" ||
+        c.name == "two_leaf" || c.name == "links_only") {
       continue;
     }
     const std::string early = R"({"at": "0s", )" + c.fault + R"(, "for": "1s"})";

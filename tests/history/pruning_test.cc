@@ -25,7 +25,7 @@ struct Example {
 void add_operation(const std::string& line, Example& example) {
   const std::size_t call = line.find('|');
   std::string words = line.substr(0, call);
-  const bool is_list = words.find('[') != std::string::npos;
+  const bool is_list = words.contains('[');
   std::ranges::replace_if(words, [](char c) { return c == '/' || c == '[' || c == ']'; }, ' ');
   std::istringstream in(words);
   std::string action;
@@ -50,7 +50,7 @@ std::map<std::string, Example> examples_in_comments() {
   std::ifstream header("sim/history/linearizability/pruning.h");
   Example next;
   for (std::string line; std::getline(header, line);) {
-    if (line.starts_with("  //   ") && line.find('|') != std::string::npos) {
+    if (line.starts_with("  //   ") && line.contains('|')) {
       add_operation(line, next);
     } else if (!line.starts_with("  //") && !next.history.operations.empty()) {
       next.history.objects = {""};

@@ -51,9 +51,9 @@ TEST_CASE("the value 0 is written and read as null") {
   story.end({c1, 0, 1}, Completion::ok);
   story.invoke({c1, 0, 2}, Operation::cas, 7, 0, 5);
   story.end({c1, 0, 2}, Completion::ok, 1);
-  CHECK(story.lines[0].find(R"("f":"write","key":7,"value":null)") != std::string::npos);
-  CHECK(story.lines[1].find(R"("f":"write","key":7,"value":null)") != std::string::npos);
-  CHECK(story.lines[3].find(R"("f":"cas","key":7,"value":[5,null])") != std::string::npos);
+  CHECK(story.lines[0].contains(R"("f":"write","key":7,"value":null)"));
+  CHECK(story.lines[1].contains(R"("f":"write","key":7,"value":null)"));
+  CHECK(story.lines[3].contains(R"("f":"cas","key":7,"value":[5,null])"));
 }
 
 TEST_CASE("an operation is a line when it is invoked and another one when it returns") {
@@ -81,23 +81,23 @@ TEST_CASE("a register that was never written reads as null, and a refused cas is
   CHECK(story.lines.back().find(R"("type":"ok","f":"read","key":0,"value":null)") !=
         std::string::npos);
   story.invoke({c1, 0, 2}, Operation::cas, 0, 6, 0);
-  CHECK(story.lines.back().find(R"("value":[null,6])") != std::string::npos);
-  CHECK(story.lines.back().find("applied") == std::string::npos);
+  CHECK(story.lines.back().contains(R"("value":[null,6])"));
+  CHECK(!story.lines.back().contains("applied"));
   story.end({c1, 0, 2}, Completion::ok, 0);
   CHECK(story.lines.back().find(
             R"("type":"ok","f":"cas","key":0,"value":[null,6],"applied":false)") !=
         std::string::npos);
   story.invoke({c1, 0, 3}, Operation::cas, 0, 7, 6);
   story.end({c1, 0, 3}, Completion::ok, 1);
-  CHECK(story.lines.back().find(R"("value":[6,7],"applied":true)") != std::string::npos);
+  CHECK(story.lines.back().contains(R"("value":[6,7],"applied":true)"));
 }
 
 TEST_CASE("a decision is what a proposal returns, and a failed read has no value") {
   Story story;
   story.invoke({c1, 0, 1}, Operation::propose, 0, 3);
   story.end({c1, 0, 1}, Completion::ok, 8);
-  CHECK(story.lines[0].find(R"("value":3)") != std::string::npos);
-  CHECK(story.lines[1].find(R"("value":8)") != std::string::npos);
+  CHECK(story.lines[0].contains(R"("value":3)"));
+  CHECK(story.lines[1].contains(R"("value":8)"));
   story.invoke({c1, 0, 2}, Operation::read);
   story.end({c1, 0, 2}, Completion::fail, 99);
   CHECK(story.lines[3].find(R"("type":"fail","f":"read","key":0,"value":null)") !=

@@ -126,9 +126,9 @@ TEST_CASE("a run is recorded with the spread of its requests, and is the same ru
   // 10/s for 2 s, each endpoint in its turn; each request is under way for 6 ms.
   CHECK(outcome.activity.routed == 19);
   const std::string queue = recording.spread().queue_csv(outcome.ended);
-  CHECK(queue.find("\n1,114000000\n") != std::string::npos);
+  CHECK(queue.contains("\n1,114000000\n"));
   CHECK(recording.spread().endpoints_csv(outcome.ended).find("n2,7,") != std::string::npos);
-  CHECK(recording.metrics_csv().find("nodes_up,routed,max_routed,moved\n") != std::string::npos);
+  CHECK(recording.metrics_csv().contains("nodes_up,routed,max_routed,moved\n"));
 }
 
 TEST_CASE("the time without a leader is measured") {

@@ -34,9 +34,7 @@ Told tell(const Scenario& scenario) {
   return told;
 }
 
-bool says(const Told& told, std::string_view words) {
-  return told.text.find(words) != std::string::npos;
-}
+bool says(const Told& told, std::string_view words) { return told.text.contains(words); }
 
 Names three_nodes() { return Names(scenario_of(small_raft)); }
 

@@ -42,7 +42,7 @@ const Register<Node> registered;
 
 
 def errors_of(text):
-    return subprocess.run([COMPILER, "-std=c++20", "-fsyntax-only", f"-I{ROOT}", "-xc++", "-"],
+    return subprocess.run([COMPILER, "-std=c++23", "-fsyntax-only", f"-I{ROOT}", "-xc++", "-"],
                           input=text, text=True, capture_output=True, check=False).stderr
 
 

@@ -68,7 +68,7 @@ TEST_CASE("a shrunk failure is written beside it: scenario, repro and story") {
   REQUIRE_MESSAGE(repro.has_value(), problems.to_text());
   CHECK(compare(*repro, run(repro->scenario)).same_fingerprint);
   CHECK(shrunk.after.faults == 2);
-  CHECK(files.story.find("ballast replay here/shrunk.repro.json") != std::string::npos);
+  CHECK(files.story.contains("ballast replay here/shrunk.repro.json"));
   check_golden("replay/shrunk_story", files.story);
   CHECK(files.id == failure_id(cause_of(shrunk.scenario, shrunk.outcome)));
 }

@@ -106,7 +106,7 @@ TEST_CASE("every bad line of a recording is named with its file and line") {
 TEST_CASE("a recording that is missing, empty or of something else is refused") {
   Recorded missing("at\n");
   CHECK(!missing.read("nowhere.csv"));
-  CHECK(missing.problems.to_text().find("scenario.json:3:") != std::string::npos);
+  CHECK(missing.problems.to_text().contains("scenario.json:3:"));
   CHECK(missing.problems.has(ErrorCode::cannot_read));
 
   Recorded empty("\n");

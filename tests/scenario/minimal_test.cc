@@ -188,8 +188,8 @@ TEST_CASE("faults get the names of zones and groups back where the format allows
   Scenario named = plain;
   name_groups(named);
   const std::string text = check_round_trip(named);
-  CHECK(text.find(R"("partition": [["east", "c1"], [3, "b"]])") != std::string::npos);
-  CHECK(text.find(R"("bridge": 4)") != std::string::npos);
+  CHECK(text.contains(R"("partition": [["east", "c1"], [3, "b"]])"));
+  CHECK(text.contains(R"("bridge": 4)"));
   CHECK(run(named).fingerprint == run(plain).fingerprint);
 }
 

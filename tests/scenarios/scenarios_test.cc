@@ -58,7 +58,7 @@ std::map<std::string, std::string> golden() {
 std::vector<std::string> without_bug(const Scenario& scenario) {
   std::vector<std::string> settings;
   const std::string resolved = resolved_json(scenario);
-  const bool apart = resolved.find("\"unsafe_quorums\": true") != std::string::npos;
+  const bool apart = resolved.contains("\"unsafe_quorums\": true");
   for (const NodeGroup& group : scenario.groups) {
     const std::string config = "nodes." + group.name + ".config.";
     for (const FieldInfo& option : group.algorithm->config.info().fields) {

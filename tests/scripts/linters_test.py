@@ -9,7 +9,7 @@ import pytest
 from simulator import ROOT
 
 pytestmark = [pytest.mark.gate, pytest.mark.heavy,
-              pytest.mark.needs_tool("clang-tidy", "--linters"),
+              pytest.mark.needs_tool("clang-tidy-22", "--linters"),
               pytest.mark.needs_tool("go", "--linters"),
               pytest.mark.needs_tool("mypy", "--linters")]
 
@@ -21,7 +21,7 @@ def with_finding(name):
 
 OLD_FILES = {
     ".gitignore": "/build/\n",
-    "CMakeLists.txt": """cmake_minimum_required(VERSION 3.22)
+    "CMakeLists.txt": """cmake_minimum_required(VERSION 4.4)
 project(small LANGUAGES CXX)
 set(CMAKE_UNITY_BUILD ON)
 include_directories(.)
@@ -80,7 +80,7 @@ def repository(folder):
 
 
 def test_the_linters_of_the_gate_fail_on_a_new_file_of_each_language(folder, monkeypatch):
-    passing = ("clang-format-19", "flake8", "shellcheck", "eslint")
+    passing = ("clang-format-22", "flake8", "shellcheck", "eslint")
     tools = "build/tools/eslint/node_modules/.bin"
     write({f"{tools}/{name}": "#!/bin/sh\n" for name in passing})
     for name in ("algorithms", "scenarios", ".ci"):

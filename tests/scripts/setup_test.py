@@ -46,7 +46,7 @@ class Setup(Machine):
         for line in ("Ubuntu +sudo apt-get install ninja-build libcli11-dev",
                      "Fedora +sudo dnf install ninja-build cli11-devel",
                      "macOS .* brew install ninja cli11",
-                     "-c conda-forge cxx-compiler cmake ninja .* libboost-devel re2"):
+                     "-c conda-forge gxx=16 cmake=4.4 ninja .* libboost-devel re2"):
             self.assertRegex(told.stderr, line + "\n")
         self.assertRegex(told.stderr, "(?m)^ballast: (?!.*sudo).*apt-get")
 

@@ -65,7 +65,7 @@ TEST_CASE("an error in a catalogue is reported with its position") {
   Problems problems;
   CHECK_FALSE(catalogue.add(R"({ "bugs": [ { "id": "a.b", "source": "c", "propertie": "d" } ] })",
                             "mine.json", problems));
-  CHECK(problems.to_text().find("propertie") != std::string::npos);
+  CHECK(problems.to_text().contains("propertie"));
   CHECK(catalogue.mutants().empty());
   Problems of_scenario;
   REQUIRE(catalogue.add(R"({ "bugs": [ { "id": "a.b", "source": "c", "property": "d" } ] })",

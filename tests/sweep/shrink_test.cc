@@ -62,8 +62,8 @@ TEST_CASE("every mutant's scenario shrinks to a few lines that read back to the 
     }
     // The option that enables the mutant survives shrinking.
     const std::string text = minimal_json(read);
-    const bool planted = text.find("\"bug\"") != std::string::npos;
-    CHECK((planted || text.find("\"unsafe_quorums\"") != std::string::npos));
+    const bool planted = text.contains("\"bug\"");
+    CHECK((planted || text.contains("\"unsafe_quorums\"")));
   }
 }
 

@@ -7,10 +7,10 @@ inputs:
 runs:
   using: composite
   steps:
+    - uses: ./.github/actions/toolchain
     - shell: bash
       run: |
-        apt-get update -q
-        apt-get install -y -q --no-install-recommends ca-certificates ccache
+        apt-get install -y -q --no-install-recommends ccache
         echo "CCACHE_DIR=$PWD/build/ccache" >>"$GITHUB_ENV"
         echo "CCACHE_MAXSIZE=1G" >>"$GITHUB_ENV"
         scripts/setup --test

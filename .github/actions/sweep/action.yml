@@ -55,6 +55,21 @@ runs:
       with:
         path: .ballast/installed
         key: ${{ steps.sources.outputs.key }}
+    - name: Check the compiler and CMake
+      id: tools
+      if: inputs.simulator != 'ballast' || (inputs.archive == '' && steps.cache.outputs.cache-hit != 'true')
+      shell: bash
+      run: '"$GITHUB_ACTION_PATH/toolchain" --check || echo old=true >>"$GITHUB_OUTPUT"'
+    - uses: mamba-org/setup-micromamba@v2
+      if: steps.tools.outputs.old == 'true'
+      with:
+        init-shell: none
+    - name: Install a compiler and CMake
+      if: steps.tools.outputs.old == 'true'
+      shell: bash
+      run: |
+        "$GITHUB_ACTION_PATH/toolchain" "$RUNNER_TEMP/toolchain"
+        echo "$RUNNER_TEMP/toolchain/bin" >>"$GITHUB_PATH"
     - name: Build Ballast
       if: inputs.archive == '' && steps.cache.outputs.cache-hit != 'true'
       shell: bash
@@ -74,12 +89,6 @@ runs:
       env:
         SIMULATOR: ${{ inputs.simulator }}
       run: |
-        if ! hash cmake c++ make 2>/dev/null; then
-          as_root=(sudo)
-          [[ $EUID -ne 0 ]] || as_root=()
-          "${as_root[@]}" apt-get update -q
-          "${as_root[@]}" apt-get install -y -q --no-install-recommends cmake g++ make
-        fi
         cmake -S . -B .ballast/build -DCMAKE_BUILD_TYPE=Release \
           -DCMAKE_PREFIX_PATH="$PWD/.ballast/installed" \
           -DCMAKE_RUNTIME_OUTPUT_DIRECTORY="$PWD/.ballast/installed/bin"

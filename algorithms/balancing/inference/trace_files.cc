@@ -102,7 +102,7 @@ Value InferenceWorkload::import(RecordingFile& file) {
   std::optional<std::vector<TracedPrompt>> rows = import_csv(file);
   if (rows) {
     all = std::move(*rows);
-  } else if (file.line().find("\"input_length\"") != std::string_view::npos) {
+  } else if (file.line().contains("\"input_length\"")) {
     all = import_mooncake(file);
   } else {
     file.problems().add(

@@ -82,7 +82,7 @@ int spawn(std::vector<std::string> words, std::vector<std::string> environment,
     place += "; a script needs its interpreter in the command, or a #! line and chmod +x";
   } else if (error == EAGAIN || error == ENOMEM) {
     place = "; use fewer --jobs or fewer nodes";
-  } else if (words[0].find('/') == std::string::npos) {
+  } else if (!words[0].contains('/')) {
     place = " (in PATH); a file in " + visible(directory) + " is written ./" + excerpt(words[0]);
   }
   throw ProgramError{cannot_start,

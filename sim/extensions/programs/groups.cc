@@ -292,7 +292,7 @@ std::string_view decided_line(const external::Launch& launch) {
   }
   for (const std::string& text : {launch.command + " ", sources}) {
     for (const auto& [extension, line] : lines) {
-      if (text.find(std::string(extension) + " ") != std::string::npos) return line;
+      if (text.contains(std::string(extension) + " ")) return line;
     }
   }
   return R"({"do": "observe", "fact": {"decided": {"slot": INDEX, "value": DIGEST}}})";
@@ -566,7 +566,7 @@ std::string ExternalPrograms::scenario_file_of(const Value& recorded, const Valu
     mark.command = command_of(group)->text;
     const std::vector<std::string> words = external::words_of(mark.command);
     for (const std::string& word : words) {
-      const bool is_in_path = &word == words.data() && word.find('/') == std::string::npos;
+      const bool is_in_path = &word == words.data() && !word.contains('/');
       if (std::error_code ignored; !is_in_path &&
                                    recorded_files.contains(fs::path(word).filename()) &&
                                    !fs::exists(fs::path(mark.folder) / word, ignored))

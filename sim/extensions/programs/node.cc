@@ -294,7 +294,7 @@ class ProgramNode final : public Process, private ProgramView {
   std::uint64_t state_digest() const override { return digest(state_); }
   void write_state(JsonWriter& w) const override { write_body(w, state_); }
   Standing standing(std::string_view term_field) const override {
-    if (state_.find("\"role\"") == std::string::npos) return {};
+    if (!state_.contains("\"role\"")) return {};
     const Value state = parsed(state_);
     const Value &role = get(state, "role"), &term = get(state, term_field);
     Standing found;

@@ -73,7 +73,7 @@ bool is_own_plot(const fs::path& path) {
   if (!name.ends_with(".png") && !name.ends_with(".svg")) return false;
   std::string head(4096, '\0');
   std::ifstream(path, std::ios::binary).read(head.data(), std::ssize(head));
-  return head.find("ballast plot") != std::string::npos;
+  return head.contains("ballast plot");
 }
 
 std::vector<std::string> names_in(const fs::path& folder) {

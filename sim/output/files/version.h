@@ -6,6 +6,6 @@
 namespace ballast {
 
 std::string_view tool_version();  // "ballast 0.1.0"
-std::string_view compiler();      // "g++ 12.2.0"
+std::string_view compiler();      // "g++ 16.2.0"
 
 }  // namespace ballast

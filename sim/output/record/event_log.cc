@@ -32,7 +32,7 @@ void EventLog::see(const Occurrence& seen, const World& world) {
   if (seen.what == OccurrenceKind::received || seen.what == OccurrenceKind::fired)
     logged.state = seen.state;
   if (seen.fact != nullptr) {
-    hear(seen);
+    judge_fact(seen);
   } else if (seen.what == OccurrenceKind::sent || seen.what == OccurrenceKind::received) {
     if (const auto message = client_message(dialect_, seen, world)) {
       logged.request = message->request.id;
@@ -96,7 +96,7 @@ void EventLog::keep_records(TraceRecord& logged, const Occurrence& seen, const W
   }
 }
 
-void EventLog::hear(const Occurrence& seen) {
+void EventLog::judge_fact(const Occurrence& seen) {
   const StatedFact heard{seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.incarnation};
   checks_.hear(group_of_[seen.node.value], heard);
   const Violations violations = std::exchange(checks_.violations(), {});

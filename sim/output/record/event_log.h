@@ -63,7 +63,7 @@ class EventLog final : public Recorder {
 
   void keep_records(TraceRecord& logged, const Occurrence& seen, const World& world);
   void end_step(const Occurrence& handled);
-  void hear(const Occurrence& seen);
+  void judge_fact(const Occurrence& seen);
 
   std::deque<TraceRecord> entries_;
   std::uint64_t forgotten_ = 0;

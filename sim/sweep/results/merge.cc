@@ -25,7 +25,7 @@ std::vector<std::string> part_subfolders(const std::string& folder) {
        at.increment(error)) {
     const std::string name = at->path().filename().string();
     // Skip the leftovers of killed processes.
-    if (name.find(".tmp-") != std::string::npos) continue;
+    if (name.contains(".tmp-")) continue;
     if (fs::exists(at->path() / part_file, error)) subfolders.push_back(at->path().string());
   }
   std::stable_sort(subfolders.begin(), subfolders.end());

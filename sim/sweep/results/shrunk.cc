@@ -55,8 +55,7 @@ std::string smallest_schedule_md(const ShrinkResult& shrunk, const std::string& 
   // The commands in a sweep's story run in the folder of the failure. After the `cd`, a relative
   // path such as build/ballast no longer finds the program, so it gets the prefix $OLDPWD.
   const bool from_folder = path_stem == "./shrunk";
-  const bool is_relative =
-      invocation().find('/') != std::string::npos && !invocation().starts_with('/');
+  const bool is_relative = invocation().contains('/') && !invocation().starts_with('/');
   const auto command = [&](const std::string& verb) {
     return (from_folder && is_relative ? "\"$OLDPWD\"/" : "") + own_command(verb);
   };

@@ -173,7 +173,7 @@ TEST_CASE("golden scripts: exactly the scripts with a mutant violate a property"
   for (const fs::path& path : all_scripts()) {
     CAPTURE(path.string());
     const std::string script = read_file(path);
-    CHECK((script.find(breaks) != std::string::npos) == is_of_a_mistake(script));
+    CHECK((script.contains(breaks)) == is_of_a_mistake(script));
   }
 }
 

@@ -380,16 +380,16 @@ TEST_CASE("text, JSON and HTML reports are complete, and the page is self-contai
   check.finish();
   const Judgement judgement = judge(builder.history, Model::reg, check, 5);
   const std::string json = row_json(as_data(judgement));
-  CHECK(json.find(R"("verdict": "not linearizable")") != std::string::npos);
-  CHECK(json.find(R"("stuck": {)") != std::string::npos);
+  CHECK(json.contains(R"("verdict": "not linearizable")"));
+  CHECK(json.contains(R"("stuck": {)"));
   Page drawn{&builder.history, "a <history>", {}, {}};
   add_to(drawn, judgement);
   const std::string page = as_html(drawn);
-  CHECK(page.find("<history>") == std::string::npos);
-  CHECK(page.find(drawn.findings.at(0)) != std::string::npos);
+  CHECK(!page.contains("<history>"));
+  CHECK(page.contains(drawn.findings.at(0)));
   check_golden("extensions/histories/report", as_text(judgement) + "page: " + drawn.findings[0]);
   CHECK(first_section(page).find("core")->children.size() == 3);
-  CHECK(page.find("src=") == std::string::npos);
+  CHECK(!page.contains("src="));
 }
 
 }  // namespace ballast::history

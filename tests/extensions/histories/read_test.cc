@@ -214,7 +214,7 @@ TEST_CASE("keys are members or the first of a pair") {
 TEST_CASE("an operation of another model says which model that is") {
   const std::string text =
       refusal(R"({"process":0,"type":"invoke","f":"cas","value":[1,2]})", "1:1 unknown_name");
-  CHECK(text.find("--model cas-register") != std::string::npos);
+  CHECK(text.contains("--model cas-register"));
 }
 
 TEST_CASE("null cannot be enqueued or proposed, and counters have limits") {

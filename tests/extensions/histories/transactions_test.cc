@@ -76,8 +76,8 @@ std::set<std::string> anomalies(const std::vector<Spoken>& all,
   const std::string page = as_html(history, model, wanted, verdict, "history");
   for (std::size_t i = 0; i < verdict.anomalies.size(); ++i) {
     const std::string name = to_text(verdict.anomalies[i].kind, verdict.anomalies[i].extra);
-    CHECK(text.find(name) != std::string::npos);
-    CHECK(page.find(std::to_string(i + 1) + ", " + name) != std::string::npos);
+    CHECK(text.contains(name));
+    CHECK(page.contains(std::to_string(i + 1) + ", " + name));
   }
   return found(verdict);
 }
@@ -252,7 +252,7 @@ TEST_CASE("a page draws each cycle among its neighbouring transactions") {
   const std::string page = as_html(history, list, Isolation::serializable, verdict, "txn <s>");
   const Value section = first_section(page);
   CHECK(section.find("name")->text == "1, G-single");
-  CHECK(page.find(verdict.anomalies[0].sentence) != std::string::npos);
+  CHECK(page.contains(verdict.anomalies[0].sentence));
   CHECK(section.find("core")->children.size() == 2);
   CHECK(section.find("operations")->children.size() == 3);  // none of another key or a later time
   CHECK(section.find("arrows")->children.size() == 2);

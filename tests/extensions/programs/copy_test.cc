@@ -64,8 +64,8 @@ TEST_CASE("a copy finds the first event that a program answers differently") {
   const std::optional<BrokenRule> broken = run_on(copy);
   REQUIRE(broken);
   CHECK(broken->rule.code == "not_deterministic");
-  CHECK(broken->text().find(R"({"event":"timer")") != std::string::npos);
-  CHECK(broken->text().find(R"("monotonic":100000000,)") != std::string::npos);
+  CHECK(broken->text().contains(R"({"event":"timer")"));
+  CHECK(broken->text().contains(R"("monotonic":100000000,)"));
   CHECK_MESSAGE(!run_on(copy), "a failed program is not started again for each event");
 }
 

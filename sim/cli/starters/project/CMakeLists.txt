@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(mynode LANGUAGES CXX)
 
 # Use an installed Ballast (-DCMAKE_PREFIX_PATH=...), or build one from its source tree.

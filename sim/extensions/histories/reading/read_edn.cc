@@ -325,7 +325,7 @@ bool has_columns(std::string_view text) {
 
 void read_columns(std::string_view text, OperationReader& reader) {
   if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
-  const bool is_log = text.find(logger) != std::string_view::npos;
+  const bool is_log = text.contains(logger);
   for (std::uint32_t number = 1; !text.empty(); ++number) {
     const std::string_view line = take_line(text);
     if (trimmed(line).empty()) continue;

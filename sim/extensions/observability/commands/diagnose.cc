@@ -53,7 +53,7 @@ struct Report {
 
   bool has_tests() const { return reruns && !reruns->tests.empty(); }
 
-  bool has_test(bool FaultTest::*role) const {
+  bool has_test(bool FaultTest::* role) const {
     return reruns && std::ranges::any_of(reruns->tests, role);
   }
 

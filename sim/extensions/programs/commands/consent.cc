@@ -124,10 +124,6 @@ bool user_agrees(const external::Launch& launch) {
   return answer == "y" || answer == "Y" || answer == "yes";
 }
 
-bool contains(const std::vector<std::string>& entries, const std::string& entry) {
-  return std::count(entries.begin(), entries.end(), entry) > 0;
-}
-
 }  // namespace
 
 UserConsent::UserConsent() : allows_all_(variable("BALLAST_ALLOW_PROGRAMS") == "1") {
@@ -155,9 +151,10 @@ bool UserConsent::allows(const external::Launch& launch) {
   std::vector<std::string> entries = entries_of(launch);
   const std::string whole = joined(entries, "\n");
   const std::lock_guard lock(mutex_);
-  std::erase_if(entries, [&](const std::string& entry) { return contains(allowed_, entry); });
+  std::erase_if(entries,
+                [&](const std::string& entry) { return std::ranges::contains(allowed_, entry); });
   if (entries.empty()) return true;
-  if (contains(refused_, whole)) return false;
+  if (std::ranges::contains(refused_, whole)) return false;
   bool allowed = std::ranges::all_of(entries, is_remembered);
   if (!allowed && use_ == ProgramUse::asks && user_agrees(launch)) {
     remember_consent(launch);

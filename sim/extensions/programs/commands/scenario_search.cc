@@ -16,13 +16,12 @@ namespace fs = std::filesystem;
 bool is_scenario_of(const ScenarioMark& mark, const fs::path& file) {
   if (file.extension() != ".json") return false;
   const std::string text = read_file(file).text;
-  if (text.find("\"nodes\"") == std::string::npos || is_stored_scenario(file.string(), text))
-    return false;
+  if (!text.contains("\"nodes\"") || is_stored_scenario(file.string(), text)) return false;
   Problems ignored;
   const Value scenario = parse_limited_json(text, file.string(), ignored).value_or(Value{});
   const Value* own_name = scenario.find("name");
   std::error_code error;
-  const bool has_same_program = text.find(to_json(mark.command)) != std::string::npos ||
+  const bool has_same_program = text.contains(to_json(mark.command)) ||
                                 fs::equivalent(file.parent_path(), mark.folder, error);
   return names_program(scenario) && has_same_program &&
          mark.name == (own_name ? own_name->text : file.stem().string());

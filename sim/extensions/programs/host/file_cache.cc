@@ -50,7 +50,7 @@ std::string entry_in(std::uint64_t folder, const std::string& path) {
 
 // A program can forge a record with `persist`.
 bool stays_inside(const std::string& entry) {
-  return entry.find('\0') == std::string::npos && (entry + "/").find("/../") == std::string::npos;
+  return !entry.contains('\0') && (entry + "/").find("/../") == std::string::npos;
 }
 
 bool allow_more_descriptors() {

@@ -111,7 +111,7 @@ struct Command {
       std::error_code ignored;
       return fs::is_regular_file(each, ignored) && access(each.c_str(), X_OK) == 0;
     };
-    if (file.find('/') != std::string::npos) return is_executable(path());
+    if (file.contains('/')) return is_executable(path());
     const std::string all = search_path();
     for (std::string_view folders = all; !folders.empty();) {
       const fs::path found = fs::path(folders.substr(0, folders.find(':'))) / file;
@@ -183,7 +183,7 @@ struct Command {
       if (text[0] == 'v') next.variables.push_back(text.substr(1));
     }
     if (next.arguments.empty()) return false;
-    if (next.file.find('/') == std::string::npos) next.file.insert(0, "./");
+    if (!next.file.contains('/')) next.file.insert(0, "./");
     *this = std::move(next);
     return true;
   }
@@ -268,7 +268,7 @@ Guest find_guest(const Launch& launch) {
 // Whether a server's command is a script, a shell, or a wrapper such as `nice etcd`.
 bool runs_other_programs(Command command) {
   const auto is_in_path = [&](const std::string& word) {
-    return word.find('/') == std::string::npos && Command{command.directory, word, {word}}.locate();
+    return !word.contains('/') && Command{command.directory, word, {word}}.locate();
   };
   return is_shell(command.file) || command.file.ends_with("/env") ||
          std::any_of(command.arguments.begin() + 1, command.arguments.end(), is_in_path) ||
@@ -281,7 +281,7 @@ Guest confined_guest(const Launch& launch, const MachineSetup& setup) {
   const std::vector<std::string> words = words_of(setup.command);
   Command command = first_command(launch, words);
   const bool is_own =
-      words[0].find('/') != std::string::npos &&
+      words[0].contains('/') &&
       std::ranges::count(setup.files, guest_path(words[0]), &InstalledFile::path) > 0;
   if (!is_own && !command.locate()) throw command.not_found();
   Guest guest = guest_from(command, launch);

@@ -11,7 +11,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
 separate_arguments(driver UNIX_COMMAND "${CMAKE_CXX_COMPILER_ARG1}")  # as in CXX="ccache g++"
 
 function(ballast_compile_c)
-  execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${driver} -x c -std=gnu11 -O2 -Wall -Wextra
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${driver} -x c -std=gnu23 -O2 -Wall -Wextra
     -Wno-unused-parameter -U_FORTIFY_SOURCE -D_GNU_SOURCE -I${PROJECT_SOURCE_DIR} -I. ${ARGN}
     WORKING_DIRECTORY ${to} COMMAND_ERROR_IS_FATAL ANY)
 endfunction()

@@ -66,7 +66,7 @@ std::string place_in_process(int process, std::uint64_t address) {
     char dash = 0;
     std::string rights;
     std::istringstream(line) >> std::hex >> from >> dash >> to >> rights >> offset;
-    if (address < from || address >= to || line.find('/') == std::string::npos) continue;
+    if (address < from || address >= to || !line.contains('/')) continue;
     const std::string path = line.substr(line.find('/'));
     const std::string name = path.substr(path.rfind('/') + 1);
     offset += address - from;

@@ -126,11 +126,11 @@ ProcessStacks stacks_of(const InspectedProcess& process,
   if (!own.empty()) {
     // The native frames would only show the inside of the runtime, and so would a wait for a futex.
     std::erase_if(stacks, [](const ThreadStack& each) {
-      return each.threads.front().find(" waits in futex") != std::string::npos;
+      return each.threads.front().contains(" waits in futex");
     });
     for (ThreadStack& each : stacks) each.frames.clear();
     stacks.insert(stacks.end(), own.begin(), own.end());
-    const bool is_cut = dumped.find("\n...\n") != std::string::npos;
+    const bool is_cut = dumped.contains("\n...\n");
     result.remark = is_cut ? "Python tells only its newest 100 threads" : "";
   } else if (runtime) {
     result.remark = joined({"its runtime has printed no stacks", result.remark}, "; ");

@@ -56,7 +56,7 @@ class FixedAddresses {
 bool has_loaded_library(int process) {
   std::ifstream maps("/proc/" + std::to_string(process) + "/maps");
   for (std::string line; std::getline(maps, line);) {
-    if (line.find(image_name) != std::string::npos) return true;
+    if (line.contains(image_name)) return true;
   }
   return false;
 }

@@ -29,8 +29,7 @@ void SdkMessages::add(std::int64_t stream, std::string_view bytes, std::size_t o
   std::string& text = unfinished_by_stream_[stream] += bytes;
   std::string_view rest = text;
   // A whole object needs no newline, or a script that forgets it would lose its last assertion.
-  while (rest.find('\n') != std::string_view::npos ||
-         (rest.ends_with('}') && parse_sdk_message(rest))) {
+  while (rest.contains('\n') || (rest.ends_with('}') && parse_sdk_message(rest))) {
     const std::string_view line = take_line(rest);
     if (line.find_first_not_of(" \t\r") != std::string_view::npos)
       messages_.push_back({std::string(line), output_before});

@@ -191,7 +191,7 @@ class FirstStart final : public Observer {
     const NodeGroup& group = group_of(node);
     if (!reported_.insert(group.name).second) return;
     why += logs_.keep(node, scenario_.name);
-    if (why.find("::1") != std::string::npos)
+    if (why.contains("::1"))
       why += "; a node has no IPv6 address, so use 127.0.0.1 or [::] in place of ::1";
     const std::set<Note> warnings = report_of(group.name).warnings;
     for (const Note& note : program_notes({warnings.begin(), warnings.end()}, {}))

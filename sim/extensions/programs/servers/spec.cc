@@ -66,7 +66,7 @@ bool has_words(const std::string& command) try {
 // These three return what is wrong, or an empty text.
 std::string_view problem_of_request(const ClientSpec& client, const OperationSpec& operation) {
   const bool is_http = client.protocol == WireProtocol::http;
-  if (is_http && operation.send.find(' ') == std::string::npos)
+  if (is_http && !operation.send.contains(' '))
     return R"(needs "send" with a method and a path, as in "GET /kv/{key}")";
   if (!is_http && (!has_words(operation.send) || !operation.body.empty()))
     return R"(needs "send" with a command, as in "GET k{key}", and no "body")";
@@ -372,7 +372,7 @@ ServerSpec server_of(const Launch& launch) {
 std::string server_name(const Launch& launch) {
   for (const std::string& word : words_of(launch.command)) {
     const std::string name = word.substr(word.rfind('/') + 1);
-    if (name != "env" && word.find('=') == std::string::npos && is_plain_name(name)) return name;
+    if (name != "env" && !word.contains('=') && is_plain_name(name)) return name;
   }
   return "server";
 }

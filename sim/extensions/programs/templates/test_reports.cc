@@ -94,7 +94,7 @@ void TestReport::read_line_of_report(bool ends_report) {
 void TestReport::count(std::string_view line) {
   static const Regex failures(R"(\b(\d{1,9}) (?:failed|errors?)\b)");
   static const Regex tap(R"(^(?:1\.\.(\d{1,9})\b|(?:not )?ok \d+))");
-  if (is_summary(line) && line.find(" in ") != std::string_view::npos) {
+  if (is_summary(line) && line.contains(" in ")) {
     for (const auto& found : failures.search_all(line)) counted_failures_ += number_in(found[1]);
   } else if (const auto test = tap.search(line)) {
     (*test)[1].empty() ? ++tap_tests_ : planned_tap_tests_ += number_in((*test)[1]);

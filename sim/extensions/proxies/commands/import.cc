@@ -50,7 +50,7 @@ importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scena
     if (value == nullptr) reject_value("--env", each, "a variable that is set, or NAME=VALUE");
     answers.variables[name] = value;
   }
-  if (arguments.has("--rate") && answers.rate.find('/') == std::string::npos) answers.rate += "/s";
+  if (arguments.has("--rate") && !answers.rate.contains('/')) answers.rate += "/s";
   if (arguments.has("--rate") && !parse_rate(answers.rate).value)
     reject_value("--rate", arguments.text("--rate"), "a rate such as 200/s");
   answers.fault_at = arguments.duration("--fault-at", Duration{}).value_or(answers.fault_at);

@@ -164,7 +164,7 @@ struct Resources {
   Words log_formats;
 
   void walk(const Value& value, const Value* host) {
-    if (value.text.find("%START_TIME") != std::string::npos) log_formats.push_back(value.text);
+    if (value.text.contains("%START_TIME")) log_formats.push_back(value.text);
     if (has(value, "http_filters")) managers.push_back(&value);
     if (has(value, "virtual_hosts")) tables.push_back(&value);
     if (has(value, "routes")) host = &value;

@@ -17,7 +17,7 @@ struct Entrance {
 
 bool is_plain_ipv4(const Words& listener) {
   return std::ranges::count(listener, "ssl") == 0 && std::ranges::count(listener[1], ':') < 2 &&
-         listener[1].find('/') == std::string::npos;
+         !listener[1].contains('/');
 }
 
 Entrance entrance_of(std::string_view text, const Imported& imported) {
@@ -53,7 +53,7 @@ bool listens_on_ipv6(std::string_view line) {
   const Words words = split(line, " \t");
   return words.size() > 1 && is_among(words[0], "listen bind") &&
          std::ranges::count(words[1], ':') > 1 && !words[1].starts_with("[::]") &&
-         !words[1].starts_with(":::") && words[1].find(',') == std::string::npos &&
+         !words[1].starts_with(":::") && !words[1].contains(',') &&
          std::ranges::count(line, ';') < 2;
 }
 

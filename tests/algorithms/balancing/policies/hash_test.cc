@@ -381,7 +381,7 @@ TEST_CASE("random subsets have their size, differ by balancer, and move by one a
     const std::string before = subset(self, 12);
     const std::string after = subset(self, 13);
     int kept = 0;
-    for (const char name : before) kept += after.find(name) != std::string::npos;
+    for (const char name : before) kept += after.contains(name);
     CHECK(kept >= 3);
   }
 }

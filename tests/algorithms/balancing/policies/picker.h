@@ -76,7 +76,7 @@ class Picker {
   // The endpoints that the next picks are from; all of them unless said otherwise.
   void up(std::string_view names) {
     for (std::size_t i = 0; i < hosts_.size(); ++i) {
-      hosts_[i].up = names.find(static_cast<char>('a' + i)) != std::string_view::npos;
+      hosts_[i].up = names.contains(static_cast<char>('a' + i));
     }
     renew();
   }

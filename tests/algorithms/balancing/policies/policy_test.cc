@@ -92,7 +92,7 @@ TEST_CASE("every policy picks among those that are up, as they come and go") {
         picker.key = static_cast<std::uint64_t>(i);
         picker.now += {1'000'000};
         const char picked = picker.send();
-        CHECK(names.find(picked) != std::string_view::npos);
+        CHECK(names.contains(picked));
         if (i % 3 > 0) picker.finish(picked, {5'000'000});
       }
     };

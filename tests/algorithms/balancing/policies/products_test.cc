@@ -35,8 +35,8 @@ TEST_CASE("the names of the products lead to their policies and dialects") {
   CHECK(choice("RING_HASH").text == "ring_hash");
   CHECK(to_json(choice(R"({"MAGLEV": 7})")) == R"({"maglev":{"table_size":7}})");
   const std::string problem = problem_of<PolicyChoice>(R"("leastcon")");
-  CHECK(problem.find("[leastconn]") != std::string::npos);
-  CHECK(problem.find("maglev") == std::string::npos);
+  CHECK(problem.contains("[leastconn]"));
+  CHECK(!problem.contains("maglev"));
 }
 
 TEST_CASE("roundrobin and static-rr take turns in HAProxy's orders") {

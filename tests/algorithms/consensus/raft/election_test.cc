@@ -293,7 +293,7 @@ TEST_CASE("raft: conflicting options are rejected") {
   Config config;
   CHECK(config.problem().empty());
   config.heartbeat = config.election_timeout.min;
-  CHECK(config.problem().find("heartbeat") != std::string::npos);
+  CHECK(config.problem().contains("heartbeat"));
 }
 
 }  // namespace raft_election_test
