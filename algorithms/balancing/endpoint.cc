@@ -71,6 +71,15 @@ std::uint64_t balancing::EndpointConfig::capacity() const {
                   milli_jobs_per_second(shared_resource->concurrency, mean_hold_time));
 }
 
+std::uint64_t balancing::EndpointConfig::rarity_of_long_jobs() const {
+  std::vector<MixturePart> jobs;
+  for (const RequestKindOptions& kind : kinds) jobs.push_back({kind.service, kind.share});
+  if (kinds.empty()) jobs.push_back({service});
+  const std::uint64_t of_resource =
+      shared_resource ? rarity_of_tail({{{shared_resource->hold_time}}}) : 1;
+  return std::max(rarity_of_tail(jobs), of_resource);
+}
+
 // `work` selects the kind of the request first, and then a quantile within that kind. The kind is a
 // property of the job, so only the quantile is drawn again.
 Duration balancing::EndpointConfig::service_time_of(std::uint64_t work,

@@ -123,6 +123,7 @@ struct EndpointConfig : AlgorithmConfig {
   // Returns the highest throughput of the endpoint, in thousandths of a job per second.
   // This leaves out the time for which workers wait for calls.
   std::uint64_t capacity() const override;
+  std::uint64_t rarity_of_long_jobs() const override;
   // Returns the service time at speed 1 of a request with this Command::work. `redrawn` is the
   // quantile that a later attempt has drawn for itself.
   Duration service_time_of(std::uint64_t work, std::optional<std::uint64_t> redrawn = {}) const;

@@ -77,6 +77,9 @@ ExitCode Study::finish(Result result, ExitCode code, const ResultTable& table,
     result.headline = formatted("INCOMPLETE: {} after {}; --resume continues.",
                                 is_interrupted() ? "it was interrupted" : "time ran out",
                                 counted(trials_.finished_runs(), "run"));
+    // The rest would draw conclusions from runs that are missing. A violation stands.
+    if (code != ExitCode::violated) result.explanation = {};
+    result.notes = result.warnings = {};
     code = is_interrupted()             ? ExitCode::interrupted
            : code == ExitCode::violated ? code
                                         : ExitCode::inconclusive;

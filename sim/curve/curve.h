@@ -68,6 +68,7 @@ struct CurveLine {
   // this many requests, and is an upper limit. The confirmed load stays the headroom below it.
   std::uint64_t requests_without_collapse = 0;
   static constexpr std::uint64_t collapse_headroom_percent = 10;
+  bool misses_faults = false;  // So did the runs at the capacity; see LoadFigures.
   // The share of the requests that the faults cost at a light load, in millionths. These failures
   // are no sign of overload.
   std::uint64_t cost_of_faults = 0;
@@ -81,6 +82,7 @@ struct CurveLine {
   std::uint64_t successes_at(OfferedLoad load) const {
     return load.milli - load.milli * cost_of_faults / millionths;
   }
+  bool has_only_upper_limit() const { return requests_without_collapse > 0 || misses_faults; }
   bool is_violated() const {
     return !own_violation.empty() || (trouble && trouble->row->verdict == Verdict::violated);
   }

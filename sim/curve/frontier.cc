@@ -93,7 +93,7 @@ class FrontierSearch final : private Boundary {
   CellStanding standing_at(std::int64_t value) {
     if (!found_.values.contains(value)) {
       CellPlan plan = question_.cell_at(value);
-      settle({&plan, 1}, question_.seeds.size(), trials_.pool());
+      settle({&plan, 1}, question_.seeds.size(), trials_);
       keep(value, plan.spec,
            trials_.measure(orders_of({&plan, 1}, question_.metrics, question_.seeds)).front());
       throw_if_cancelled();

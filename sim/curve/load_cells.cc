@@ -362,6 +362,7 @@ CurveLine LoadCells::line_of(std::vector<CurvePoint> points) const {
   if (const CurvePoint* most = line.heaviest()) {
     line.capacity = three_digits(most->throughput);
     line.requests_at_capacity = at(most->load).plan.requests;
+    line.misses_faults = at(most->load).cell.rows.front()->load.misses_faults;
   }
   return line;
 }

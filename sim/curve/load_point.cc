@@ -12,7 +12,7 @@
 #include "sim/run/metrics/request_window.h"
 #include "sim/run/readiness.h"
 #include "sim/run/run.h"
-#include "sim/trials/settling.h"
+#include "sim/trials/steady_window.h"
 
 namespace ballast {
 namespace {
@@ -25,6 +25,8 @@ constexpr std::uint64_t max_window_factor = 3;
 constexpr std::uint64_t requests_per_open_request = 10;
 // Faults may leave a backlog at any load, so a run with faults gives up only with this many open.
 constexpr std::int64_t max_open_requests = 200'000;
+// A run does not wait for the cycles of its faults if one would have more requests than this.
+constexpr std::uint64_t max_cycle_requests = 300'000;
 
 // Finds the window of a run, measures it, and then stops the run.
 class LoadWindow final : public Recorder {
@@ -43,12 +45,13 @@ class LoadWindow final : public Recorder {
     const Workload& workload = *scenario.workload;
     start_ = Time{} + start_of_workload(scenario);
     usage = usage_before = std::vector<Usage>(scenario.server_count());
-    if (workload.jobs) earliest_ = saturating_add(start_, workload.jobs->warmup_time());
+    earliest_ =
+        std::max(scenario.measured_from(),
+                 saturating_add(start_, workload.jobs ? workload.jobs->warmup_time() : Duration{}));
     if (keeps_its_times(scenario)) {
       latest_ = Time{} + std::min(scenario.length(), workload.stop.value_or(Duration::max()));
     } else if (!scenario.faults.empty()) {
       cycle_ = cycle_of_faults(scenario).value();
-      earliest_ = std::max(earliest_, start_ + cycle_);
     }
   }
 
@@ -85,6 +88,7 @@ class LoadWindow final : public Recorder {
   std::optional<Time> to;
   std::uint64_t invoked = 0;  // since the warm-up or the window began
   bool has_given_up = false;
+  bool misses_faults = false;  // See max_cycle_requests.
   // Each server has used this much within the window, and before it.
   std::vector<Usage> usage;
   std::vector<Usage> usage_before;
@@ -131,7 +135,12 @@ class LoadWindow final : public Recorder {
   // then whenever a quarter more have begun. An overloaded system never warms up. Its window begins
   // after half of the longest window, and shows that its backlog grows.
   bool may_begin_window(Time now) {
-    if (now < earliest_) return false;
+    if (invoked == requests_ / 3 &&
+        cycle_ / max_cycle_requests * static_cast<std::int64_t>(invoked) > now - start_) {
+      cycle_ = {};
+      misses_faults = true;
+    }
+    if (now < std::max(earliest_, start_ + cycle_)) return false;
     if (latest_) return first_latency_.has_value();
     if (in_overload_ == InOverload::gives_up)
       return invoked >= requests_ / 3 && has_lasted(now - start_, window_latencies / 3);
@@ -253,7 +262,7 @@ std::optional<OfferedLoad> parse_load(std::string_view text, bool is_closed) {
     if (!count || *count == 0 || *count > OfferedLoad::max_clients) return std::nullopt;
     return OfferedLoad{.clients = static_cast<std::uint32_t>(*count)};
   }
-  const bool has_unit = text.find('/') != std::string_view::npos;
+  const bool has_unit = text.contains('/');
   const std::optional<Rate> rate = parse_rate(std::string(text) + (has_unit ? "" : "/s")).value;
   if (!rate) return std::nullopt;
   const Wide milli = Wide{rate->count} * 1'000'000'000'000 / static_cast<Wide>(rate->per.ns);
@@ -326,10 +335,8 @@ bool has_finite_resource(const Scenario& s) {
          std::any_of(s.faults.begin(), s.faults.end(), limits) || (s.workload && s.workload->jobs);
 }
 
-// Each load needs several cycles, so a long one would take too long.
 bool keeps_its_times(const Scenario& scenario) {
-  return !scenario.faults.empty() &&
-         cycle_of_faults(scenario).value_or(Duration::max()) > ScenarioFormat{}.duration;
+  return !scenario.faults.empty() && !cycle_of_faults(scenario);
 }
 
 Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed) {
@@ -384,6 +391,7 @@ RunRow measure_load(const Scenario& scenario, OfferedLoad load, const LoadPlan& 
     return row_of(s, outcome, metrics, place);
   }
   recorder.window->close(*recorder.to, s, outcome);
+  doubt_window(s, *recorder.to - recorder.window->from(), outcome.metrics);
   if (keeps_its_times(s)) outcome.metrics.steadiness = {};
   outcome.verdict = Verdict::held;
   RunRow row = row_of(s, outcome, metrics, place);
@@ -392,6 +400,7 @@ RunRow measure_load(const Scenario& scenario, OfferedLoad load, const LoadPlan& 
               .earlier_growth = recorder.earlier_growth(),
               .mean_backlog = recorder.mean_backlog(),
               .has_given_up = recorder.has_given_up,
+              .misses_faults = recorder.misses_faults,
               .busiest = busiest_by_group(s, recorder)};
   for (const Usage& used : recorder.usage) {
     row.load.refused += used.refused;

@@ -215,6 +215,7 @@ struct Workload {
   bool propagate_deadline = false;
   std::optional<Duration> start;  // The default is start_of_workload() in sim/run/readiness.h.
   std::optional<Duration> stop;
+  std::optional<Duration> measure_from;
   // The next four members are not in `fields`; workload.cc reads, writes and documents them. The
   // JSON key of `jobs` is the model's name. The others are written only if they have an effect.
   ChosenJobModel jobs;
@@ -407,7 +408,10 @@ struct Workload {
           .applies([](auto& c) { return c.jobs ? "" : c.why_no_request_is_drawn(); }),
       field("stop", &Workload::stop,
             "The time at which requests stop; null for the end of the run.")
-          .applies(without_script)};
+          .applies(without_script),
+      field("measure_from", &Workload::measure_from,
+            "The end of the warm-up. Every metric that takes the tag `from` has this time by "
+            "default, also in a bound. With null, all requests count.")};
 };
 bool read(const Value& v, Workload& out, Reader& r, const Limits& limits = {});
 void write_json(JsonWriter& w, const Workload& v);

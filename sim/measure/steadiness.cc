@@ -45,6 +45,7 @@ void Steadiness::add(const Steadiness& other) {
   request_variance += other.request_variance;
   brief_runs += other.brief_runs;
   falling_runs += other.falling_runs;
+  collapsed_runs += other.collapsed_runs;
 }
 
 Steadiness::Level Steadiness::level() const {
@@ -53,6 +54,7 @@ Steadiness::Level Steadiness::level() const {
       is_constant ? 0 : Wide{long_batch_variance} * 100 / (short_batch_variance + 1);
   if (percent > drifting_percent) return Level::drifting;
   if (percent > settled_percent || 2 * brief_runs > runs ||
+      (collapsed_runs > 0 && collapsed_runs < runs) ||
       independent_of(least_independent_requests) < least_independent_requests)
     return Level::unsettled;
   return percent > well_settled_percent ? Level::settled : Level::well_settled;

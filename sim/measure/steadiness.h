@@ -26,9 +26,12 @@ struct Steadiness {
   std::uint64_t request_variance = 0;
   // These runs had too few requests, or too little time, for their batches to tell anything.
   std::uint64_t brief_runs = 0;
-  std::uint64_t falling_runs = 0;  // Their second half was faster than the first.
+  // A longer run may be faster: the second half was, or a rare fault may have filled the window.
+  std::uint64_t falling_runs = 0;
+  // Most of their requests have failed. If only some runs are such, the system has two states.
+  std::uint64_t collapsed_runs = 0;
   BALLAST_DESCRIBE(Steadiness, runs, long_batch_variance, short_batch_variance, request_variance,
-                   brief_runs, falling_runs);
+                   brief_runs, falling_runs, collapsed_runs);
 
   void add(const Steadiness& other);
 

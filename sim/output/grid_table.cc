@@ -176,7 +176,8 @@ std::string grid_label(std::span<const std::string> axes, std::span<const std::s
 std::string span_text(const CellSpec& cell) {
   if (!cell.profile.empty()) return "runs with random faults";
   if (!cell.warmup) return "the first " + to_text(cell.length);
-  return formatted("the steady state, from {} to {}", to_text(*cell.warmup), to_text(cell.length));
+  return formatted("the time after the warm-up, from {} to {}", to_text(*cell.warmup),
+                   to_text(cell.length));
 }
 
 ResultRow span_columns(const CellSpec& cell) {

@@ -48,7 +48,7 @@ struct GridTable {
 std::string grid_label(std::span<const std::string> axes, std::span<const std::string> settings,
                        std::string_view separator = " ");
 
-// Says what the figures of a cell describe: "the steady state, from 10 s to 40 s".
+// Says what the figures of a cell describe: "the time after the warm-up, from 10 s to 40 s".
 std::string span_text(const CellSpec& cell);
 // Files have that in the columns "steady" and "span".
 ResultRow span_columns(const CellSpec& cell);

@@ -188,6 +188,8 @@ class AlgorithmConfig {
   virtual Support support(Operation operation) const;
   // The jobs that one node can do, in thousandths per second; 0 if unknown. For `workload.load`.
   virtual std::uint64_t capacity() const { return 0; }
+  // Returns rarity_of_tail() for the times that the jobs take. A shorter run has not settled.
+  virtual std::uint64_t rarity_of_long_jobs() const { return 1; }
   // Shrinks the reserves with which a node begins, such as a full bucket of tokens. A curve asks
   // for this, because its short runs would take such a reserve for capacity.
   virtual void shrink_reserves() {}

@@ -518,6 +518,10 @@ struct Scenario : ScenarioFormat, SweepState {
   std::any default_config(const NodeGroup& group) const;
   // The duration, or `until` if that comes first.
   Duration length() const { return until && *until < duration ? *until : duration; }
+  // Metrics cover the requests sent from this time on, unless they select another start.
+  Time measured_from() const {
+    return Time{} + (workload ? workload->measure_from.value_or(Duration{}) : Duration{});
+  }
   // Shortens the run to `end`, and drops the faults and scripted operations that begin later.
   void end_at(Duration end);
   // Returns those of the workload, with the time at which they begin.

@@ -125,6 +125,7 @@ bool RequestSelection::has_outcome(const RequestFailure& failure) const {
 
 RequestSelection selection_of(std::string_view tags, const Scenario& scenario) {
   RequestSelection selection;
+  selection.span.from = scenario.measured_from();
   for (const Tag& tag : tags_in(tags)) {
     if (tag.name == "operation") {
       for (const std::string& name : tag.alternatives())

@@ -93,8 +93,9 @@ void LoadedPlan::add_cell(CellPlan cell) {
   cells.push_back(std::move(cell));
 }
 
-void LoadedPlan::settle_cells(WorkerPool& pool) {
-  for (const std::span<CellPlan> sides : cells_by_file(cells)) settle(sides, seeds.size(), pool);
+void LoadedPlan::settle_cells(std::uint64_t likely_seeds, WorkerPool& pool) {
+  Trials pilots(pool);
+  for (const std::span<CellPlan> sides : cells_by_file(cells)) settle(sides, likely_seeds, pilots);
   std::ranges::transform(cells, plan.cells.begin(), &CellPlan::spec);
 }
 

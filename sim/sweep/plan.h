@@ -139,7 +139,7 @@ struct LoadedPlan {
   // Adds a described cell, with the notes that only a sweep has.
   void add_cell(CellPlan cell);
   // Chooses the duration of the cells that leave it open; see sim/trials/settling.h.
-  void settle_cells(WorkerPool& pool);
+  void settle_cells(std::uint64_t likely_seeds, WorkerPool& pool);
 
   RunNumbering runs() const { return {plan.cells.size(), seeds}; }
   const CellPlan& cell_of(std::uint64_t run) const { return cells[run % cells.size()]; }

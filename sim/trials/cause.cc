@@ -27,7 +27,7 @@ std::string without_numbers(const std::string& text) {
     const std::string word = text.substr(from, to - from);
     const bool has_digit = word.find_first_of("0123456789") != std::string::npos;
     const bool is_line_number =
-        std::exchange(follows_file_name, !has_digit && word.find('.') != std::string::npos &&
+        std::exchange(follows_file_name, !has_digit && word.contains('.') &&
                                              to != std::string::npos && text[to] == ':');
     if (word.empty() || (has_digit && !is_line_number)) continue;
     kept += (kept.empty() ? "" : " ") + word;

@@ -62,7 +62,7 @@ Scenario CellPlan::scenario_of(std::uint64_t seed, RunVariant variant) const {
 }
 
 std::string replay_arguments(const CellSpec& cell, const std::string& consent_flags) {
-  const bool has_typed_program = consent_flags.find(" --program ") != std::string::npos;
+  const bool has_typed_program = consent_flags.contains(" --program ");
   std::string text;
   for (std::size_t i = 0; i + 1 < cell.arguments.size(); i += 2) {
     if (cell.arguments[i] != "--program")

@@ -95,7 +95,7 @@ std::string percent(double probability, Bound bound) {
   std::array<char, 32> text{};
   std::snprintf(text.data(), text.size(), "%.*f", decimals, rounded / power_of_ten);
   std::string digits(text.data());
-  if (digits.find('.') != std::string::npos) {
+  if (digits.contains('.')) {
     digits.erase(digits.find_last_not_of('0') + 1);
     if (digits.back() == '.') digits.pop_back();
   }

@@ -8,56 +8,48 @@
 #include "sim/base/assert.h"
 #include "sim/base/fingerprint.h"
 #include "sim/nemesis/random_faults.h"
-#include "sim/run/metrics/request_window.h"
+#include "sim/trials/steady_window.h"
 
 namespace ballast {
 namespace {
 
-// Measures the window after the warm-up, and fingerprints the requests with their times. The
+// Follows the latencies after the warm-up, and fingerprints the requests with their times. The
 // fingerprint leaves out the client, whose id depends on the number of nodes.
 class CellRecorder final : public Recorder {
  public:
-  CellRecorder(const Scenario& scenario, std::optional<Duration> warmup, bool digests_jobs)
-      : scenario_(scenario), warmup_(warmup), digests_jobs_(digests_jobs) {}
+  CellRecorder(const Scenario& scenario, bool digests_jobs)
+      : window_{scenario.measured_from(), Time{} + scenario.duration},
+        digests_jobs_(digests_jobs) {}
 
   bool wants_findings() const override { return false; }
 
   void line(const HistoryLine& line) override {
-    if (line.at() > Time{} + scenario_.duration) return;
-    if (!window_ && warmup_ && line.at() >= Time{} + *warmup_)
-      window_.emplace(scenario_, begun_ > 0 ? Time{} + *warmup_ : line.at(), begun_, open_);
-    if (!line.invocation) {
-      --open_;
-      if (window_) window_->add(line);
-      return;
-    }
-    ++open_;
-    ++begun_;
-    if (!digests_jobs_) return;
+    if (line.at() > window_.to) return;
     const ClientOperation& op = *line.operation;
+    if (op.invoked < window_.from) open_from_warmup_ += line.invocation ? 1 : -1;
+    if (!line.invocation && line.at() >= window_.from) meter_.add(op.returned - op.invoked);
+    if (!line.invocation || !digests_jobs_) return;
     fold(jobs_, op.invoked);
     fold(jobs_, op.operation);
     fold(jobs_, op.key);
-    if (std::has_single_bit(begun_)) digests.push_back(jobs_.value());
+    if (std::has_single_bit(++begun_)) digests.push_back(jobs_.value());
   }
 
-  void close_window(RunOutcome& outcome) {
-    if (!warmup_) return;
-    const Time end = std::min(outcome.ended, Time{} + scenario_.duration);
-    if (!window_) window_.emplace(scenario_, end, begun_, open_);
-    window_->close(end, scenario_, outcome);
+  void close_window(const Scenario& scenario, RunOutcome& outcome) const {
+    const Duration length = std::min(outcome.ended, window_.to) - window_.from;
+    outcome.metrics.steadiness = meter_.of_window(length, open_from_warmup_ > 0);
+    doubt_window(scenario, length, outcome.metrics);
   }
 
   std::vector<std::uint64_t> digests;
 
  private:
-  const Scenario& scenario_;
-  std::optional<Duration> warmup_;
+  Period window_;
   bool digests_jobs_;
-  std::optional<RequestWindow> window_;
+  SteadinessMeter meter_;
+  std::int64_t open_from_warmup_ = 0;
   Fingerprint jobs_;
   std::uint64_t begun_ = 0;
-  std::uint64_t open_ = 0;
 };
 
 bool judges_objectives(const std::string& check) {
@@ -119,10 +111,10 @@ JudgedRun run_variant(const CellPlan& cell, const RunQuestion& question, RunPlac
   RunDemands demands = demands_of(scenario);
   demands.limits_search = !variant.has_larger_budget;
   if (!question.judges) demands = demands.for_measuring();
-  CellRecorder recorder(scenario, cell.spec.warmup, question.digests_jobs);
+  CellRecorder recorder(scenario, question.digests_jobs);
   const bool records = cell.spec.warmup || question.digests_jobs;
   RunOutcome outcome = run(scenario, demands, {.recorder = records ? &recorder : nullptr});
-  recorder.close_window(outcome);
+  if (cell.spec.warmup) recorder.close_window(scenario, outcome);
   RunRow row = row_of(scenario, outcome, question.metrics, place,
                       cell.profile && !variant.is_as_written, variant);
   row.jobs = std::move(recorder.digests);

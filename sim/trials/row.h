@@ -23,9 +23,10 @@ struct LoadFigures {
   std::uint64_t mean_backlog = 0;
   std::uint64_t arrivals_at_servers = 0;  // Counts each attempt at each tier.
   bool has_given_up = false;
+  bool misses_faults = false;  // They recur so rarely that the run has not waited for them.
   std::vector<std::vector<BusiestNode>> busiest = {};  // by group, and then by Resource
   BALLAST_DESCRIBE(LoadFigures, invoked, refused, backlog_growth, earlier_growth, mean_backlog,
-                   arrivals_at_servers, has_given_up, busiest);
+                   arrivals_at_servers, has_given_up, misses_faults, busiest);
 };
 
 // The sentence of a row describes its violation, or says why it is inconclusive.

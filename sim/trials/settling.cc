@@ -1,17 +1,18 @@
 #include "sim/trials/settling.h"
 
 #include <algorithm>
-#include <numeric>
 
+#include "sim/base/cancellation.h"
 #include "sim/base/text.h"
 #include "sim/scenario/selection.h"
 #include "sim/trials/judge.h"
+#include "sim/trials/steady_window.h"
 
 namespace ballast {
 namespace {
 
 // The measured runs must not have been chosen for looking calm, so the pilot has other seeds.
-constexpr std::uint64_t first_pilot_seed = 9'000'000'001;
+constexpr std::string_view pilot_seeds = "9000000001..9000000004";
 constexpr std::uint64_t pilot_runs = 4;
 // Runs do not grow beyond these limits: a second or two for each, and minutes for all.
 constexpr std::uint64_t max_run_events = 4'000'000;
@@ -20,47 +21,6 @@ constexpr std::uint64_t max_total_events = 400'000'000;
 constexpr std::uint64_t sure_requests = 512;
 constexpr std::uint64_t cheap_run_events = 100'000;
 constexpr std::uint64_t max_backlog = 50'000;
-constexpr Duration max_length = 30 * 24 * 3600_s;
-
-Duration rounded_up(Duration time, Duration unit) {
-  return unit == Duration{} ? time : unit * ((time.ns + unit.ns - 1) / unit.ns);
-}
-
-Duration median_of(const Distribution& times) { return times.at(std::uint64_t{1} << 63); }
-bool is_constant(const Distribution& times) { return times.min() == times.max(); }
-
-std::optional<Duration> cycle_of(const Scenario& scenario, const Bursts* bursts) {
-  if (!scenario.open_keys.duration || scenario.until || !scenario.workload) return std::nullopt;
-  std::vector<std::pair<Duration, bool>> gaps;  // Each says whether it is constant.
-  if (bursts != nullptr) {
-    gaps.emplace_back(median_of(bursts->on) + median_of(bursts->off),
-                      is_constant(bursts->on) && is_constant(bursts->off));
-  }
-  for (const Fault& fault : scenario.faults) {
-    const bool ends = fault.lasts || fault.random_duration || fault.until ||
-                      own_duration(fault.action) || !has_duration(fault.action);
-    if (fault.when || fault.after || ends != fault.every.has_value()) return std::nullopt;
-    if (fault.every) gaps.emplace_back(median_of(*fault.every), is_constant(*fault.every));
-    const Duration latest = fault.every ? gaps.back().first : scenario.workload->earliest_start();
-    if (fault.at - Time{} > latest) return std::nullopt;
-  }
-  // Random gaps have no cycle, but a stretch of several is much like the next.
-  Duration period = 1_ns, least;
-  for (const auto& [gap, is_exact] : gaps) {
-    if (gap > max_length) return std::nullopt;
-    least = std::max(least, is_exact ? gap : gap * 4);
-    if (!is_exact || gap == Duration{}) continue;
-    const std::int64_t factor = period.ns / std::gcd(period.ns, gap.ns);
-    if (factor > max_length / gap) return std::nullopt;
-    period = gap * factor;
-  }
-  return rounded_up(least, period);
-}
-
-std::optional<Duration> cycle_of(const Scenario& scenario) {
-  return cycle_of(scenario,
-                  scenario.workload ? std::get_if<Bursts>(&scenario.workload->arrivals) : nullptr);
-}
 
 // A bound on a count or an extreme means something else in a longer run.
 bool depends_on_duration(const Requirement& bound) {
@@ -80,19 +40,22 @@ bool has_steady_state(const CellPlan& cell) {
     const Period span = selection_of(each.selection(), s).span;
     return span.from > Time{} || span.to < Time::max();
   };
-  return !workload.is_finite() && !std::holds_alternative<RateCurve>(workload.arrivals) &&
+  return !workload.is_finite() && !workload.measure_from &&
+         !std::holds_alternative<RateCurve>(workload.arrivals) &&
          !workload.has_final_reads_within_duration() && workload.earliest_start() < s.duration &&
          std::ranges::none_of(s.asked_metrics, names_time) &&
          (!s.expect || (s.expect->verdict == Verdict::held &&
                         std::ranges::none_of(s.expect->bounds, depends_on_duration)));
 }
 
-// `length` counts from the start of the workload. The warm-up and the window have whole cycles.
+// `length` counts from the start of the workload. The warm-up and the window have whole cycles,
+// unless the run is too short to settle anyway.
 void set_length(CellPlan& cell, Duration length) {
-  const Duration start = cell.scenario.workload->earliest_start();
-  length = rounded_up(length, *cycle_of(cell.scenario) * 4);
-  cell.spec.warmup = start + length / 4;
-  cell.spec.length = cell.scenario.duration = start + length;
+  Workload& workload = *cell.scenario.workload;
+  const Duration cycle = *cycle_of(cell.scenario);
+  if (length >= cycle * 2) length = in_whole_cycles(length, cycle * 4);
+  cell.spec.warmup = workload.measure_from = workload.earliest_start() + length / 4;
+  cell.spec.length = cell.scenario.duration = workload.earliest_start() + length;
 }
 
 struct Pilot {
@@ -106,30 +69,36 @@ struct Pilot {
   bool has_settled() const { return !is_cut_short && level() >= Steadiness::Level::settled; }
 
   bool should_grow(std::uint64_t max_events) const {
-    const std::uint64_t least_factor = level() == Steadiness::Level::drifting ? 8 : 2;
+    const std::uint64_t least_factor =
+        std::max<std::uint64_t>(level() == Steadiness::Level::drifting ? 8 : 2,
+                                shortfall_of(cell.scenario, cell.spec.length - *cell.spec.warmup,
+                                             totals.metrics.requests.count() / pilot_runs));
     const bool is_sure = events() > cheap_run_events ||
                          totals.metrics.steadiness.independent_of(sure_requests) == sure_requests;
     return (level() < Steadiness::Level::well_settled || !is_sure) && !is_cut_short &&
-           totals.ok_operations > 0 && events() * least_factor <= max_events &&
-           totals.open_operations <= max_backlog * pilot_runs && length < max_length;
+           totals.ok_operations > 0 && events() <= max_events / least_factor &&
+           totals.open_operations <= max_backlog * pilot_runs && length < max_steady_length;
   }
 };
 
-void run_pilots(const std::vector<Pilot*>& pilots, Duration length, WorkerPool& pool) {
-  for (Pilot* each : pilots) set_length(each->cell, length);
-  std::vector<CellTotals> runs(pilots.size() * pilot_runs);
-  pool.run_all(runs.size(), [&](std::size_t i) {
-    const RunPlace place{first_pilot_seed + i % pilot_runs};
-    runs[i] = run_variant(pilots[i / pilot_runs]->cell, {.judges = false}, place, {}).row.totals;
-  });
+void run_pilots(const std::vector<Pilot*>& pilots, Duration length, Trials& trials) {
+  std::vector<CellOrder> orders;
+  for (Pilot* each : pilots) {
+    set_length(each->cell, each->length = length);
+    const auto run = [&cell = each->cell](RunPlace place) {
+      return run_variant(cell, {.judges = false}, place, {}).row;
+    };
+    orders.push_back({digest(formatted("pilot {} {}", each->cell.spec.digest, length)), run,
+                      SeedList::parse(pilot_seeds)});
+  }
+  const std::vector<MeasuredCell> cells = trials.measure(std::move(orders));
+  throw_if_cancelled();
   for (std::size_t p = 0; p < pilots.size(); ++p) {
-    Pilot& pilot = *pilots[p];
-    pilot.length = length;
-    pilot.totals = {};
-    for (const CellTotals& run : std::span(runs).subspan(p * pilot_runs, pilot_runs)) {
-      pilot.totals.add(run);
-      pilot.is_cut_short |= run.violated > 0 || run.events >= pilot.cell.scenario.budget.events;
-    }
+    pilots[p]->totals = cells[p].totals;
+    pilots[p]->is_cut_short = std::ranges::any_of(cells[p].rows, [&](const RunRow* run) {
+      return run->totals.violated > 0 ||
+             run->totals.events >= pilots[p]->cell.scenario.budget.events;
+    });
   }
 }
 
@@ -151,11 +120,7 @@ Duration common_length(const std::vector<Pilot>& pilots, Duration first, std::ui
 
 }  // namespace
 
-std::optional<Duration> cycle_of_faults(const Scenario& scenario) {
-  return cycle_of(scenario, /*bursts=*/nullptr);
-}
-
-void settle(std::span<CellPlan> sides, std::uint64_t seeds, WorkerPool& pool) {
+void settle(std::span<CellPlan> sides, std::uint64_t seeds, Trials& trials) {
   if (!std::ranges::all_of(sides, has_steady_state)) return;
   const std::uint64_t max_events =
       std::min(max_run_events, max_total_events / seeds / sides.size());
@@ -170,13 +135,7 @@ void settle(std::span<CellPlan> sides, std::uint64_t seeds, WorkerPool& pool) {
   std::vector<Pilot*> growing;
   for (Pilot& each : pilots) growing.push_back(&each);
   for (Duration length = first; !growing.empty(); length = length * 2) {
-    run_pilots(growing, length, pool);
-    // A shorter run than a few cycles would miss the faults, and only seem to have settled.
-    const auto lacks_cycles = [&](const Pilot* each) {
-      return length == first && *cycle_of(each->cell.scenario) * 4 > first &&
-             each->events() > max_events;
-    };
-    if (std::ranges::any_of(growing, lacks_cycles)) return;
+    run_pilots(growing, length, trials);
     std::erase_if(growing, [&](const Pilot* each) { return !each->should_grow(max_events); });
   }
   const Duration length = common_length(pilots, first, max_events);
@@ -187,6 +146,7 @@ void settle(std::span<CellPlan> sides, std::uint64_t seeds, WorkerPool& pool) {
     side.spec.has_settled_pilot = pilots[i].has_settled() && pilots[i].length <= length;
     if (side.scenario.duration != usual)
       side.note_setting("duration", to_text(side.scenario.duration));
+    side.note_setting("workload.measure_from", to_text(*side.spec.warmup));
   }
 }
 

@@ -6,20 +6,15 @@
 // each run is its warm-up. Any other figures are those of the scenario's span.
 #pragma once
 
-#include <optional>
 #include <span>
 
 #include "sim/trials/cell_plan.h"
-#include "sim/trials/worker_pool.h"
+#include "sim/trials/measure.h"
 
 namespace ballast {
 
-// Returns the time after which the faults repeat themselves, or 0 if they never change. Returns
-// nothing if the user has set the duration, or if some fault is an incident.
-std::optional<Duration> cycle_of_faults(const Scenario& scenario);
-
 // Gives the sides of a comparison a warm-up and one duration, if all have a steady state. Each will
-// run with so many `seeds`, which bounds the duration that can be afforded.
-void settle(std::span<CellPlan> sides, std::uint64_t seeds, WorkerPool& pool);
+// run with so many `seeds`, which bounds the duration that can be afforded. Throws Cancelled.
+void settle(std::span<CellPlan> sides, std::uint64_t seeds, Trials& trials);
 
 }  // namespace ballast

@@ -37,4 +37,20 @@ TEST_CASE("the computed mean is accurate to 0.2 %, even with a heavy tail") {
   CHECK(has_mean(R"({"pareto": {"min": "1ms", "max": "1000s", "alpha": 1.1}})", 8'237'000));
 }
 
+TEST_CASE("the rarity of the tail is that of the values that make up the second moment") {
+  const auto rarity = [](const std::string& distribution) {
+    const Distribution times = read_text<Distribution>(distribution).value;
+    return rarity_of_tail(std::vector<MixturePart>{{times}});
+  };
+  CHECK(rarity(R"("10ms")") <= 2);
+  CHECK(rarity(R"("0ms")") == 1);
+  // The values above 2.67 times the mean are one in 14.
+  CHECK(rarity(R"({"exponential": "10ms"})") >= 7);
+  CHECK(rarity(R"({"exponential": "10ms"})") <= 28);
+  const Distribution fast = Distribution::constant(1_ms), slow = Distribution::constant(10_s);
+  const std::uint64_t mixed = rarity_of_tail(std::vector<MixturePart>{{fast, 4999}, {slow, 1}});
+  CHECK(mixed >= 5'000);
+  CHECK(mixed <= 20'000);
+}
+
 }  // namespace mean_test

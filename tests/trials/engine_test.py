@@ -144,3 +144,69 @@ def test_a_bound_on_the_mean_of_a_selection_brings_its_failures(folder):
     save(folder, duration="2s")
     told = answer("frontier s.json --vary count=1:2 --require mean{from:1s}<1s --seeds 1..2")
     assert told["asked_metrics"] == ["mean{from:1s}", "failed{from:1s}"]
+
+
+def served_in(service):
+    return {**QUEUE, "nodes": {"web": {"algorithm": "endpoint", "config": {"service": service}}}}
+
+
+def mean_of_sweep(folder, scenario, **more):
+    save(folder, scenario, **more)
+    row, = answer(f"sweep s.json --profile none --vary {RATE}=50/s --metrics mean --seeds 1..6 "
+                  "--out out")["values"]
+    return row["mean_ns"]
+
+
+def test_a_bound_judges_the_figure_that_is_shown_and_its_command_repeats_that(folder):
+    save(folder)
+    line = f"sweep s.json --profile none --set {RATE}=90/s --seeds 1 --out out --require"
+    told = ballast(*line.split(), "mean<1ms", code=3).stdout
+    command = next(each.partition("ballast ")[2] for each in told.splitlines()
+                   if "ballast run " in each)
+    shown = int(rows_of(folder / "out/grid.csv")[0]["mean_ns"])
+    for bound, code in (shown + 1000, 0), (shown - 1000, 3):
+        answer(f"{line} mean<{bound}ns", code)
+        answer(command.replace("mean<1ms", f"mean<{bound}ns"), code)
+
+
+def test_runs_grow_until_they_have_met_the_rare_long_jobs(folder):
+    fast, slow, share = 0.001, 10, 0.0002
+    load = 50 * (fast + share * slow)
+    truth = load / 50 + 50 * share * slow**2 / (2 * (1 - load))  # Pollaczek and Khinchine
+    mean = mean_of_sweep(folder, served_in(
+        {"bimodal": {"fast": "1ms", "slow": "10s", "slow_share": "0.02%"}}))
+    assert mean["low"] < truth * 1e9 < mean["high"]
+
+
+@pytest.mark.parametrize("first", ["4s", "20h"])
+def test_runs_that_are_too_short_for_a_recurring_fault_give_no_interval(folder, first):
+    mean = mean_of_sweep(folder, QUEUE, budget={"events": 200_000},
+                         faults=[{"at": first, "every": "24h", "for": "3s", "pause": 1}])
+    assert (mean["settled"], mean["low"], mean["high"]) == (False, None, None)
+
+
+def test_a_curve_waits_for_faults_that_recur_slowly(folder):
+    save(folder, served_in("10ms"), faults=[{"every": "30s", "for": "15s", "pause": 1}])
+    line, = answer("curve s.json --no-plot --no-bottleneck")["lines"]
+    assert line["capacity"] == pytest.approx(50, rel=0.15)
+
+
+def test_a_capacity_without_the_rare_faults_is_an_upper_limit(folder):
+    save(folder, served_in("10ms"), faults=[{"every": "24h", "for": "12h", "pause": 1}])
+    told = answer("curve s.json --no-plot --no-bottleneck")
+    require_note(told, "faults_too_rare")
+    assert told["lines"][0]["capacity_low"] is None
+
+
+def test_the_time_limit_of_a_sweep_covers_the_choice_of_the_duration(folder):
+    save(folder)
+    ballast("sweep", "s.json", "--profile", "none", "--set", f"{RATE}=99/s", "--for", "1ms",
+            "--out", "out", code=2)
+    assert not (folder / "out/runs.csv").exists()
+
+
+@pytest.mark.parametrize("study", STUDIES)
+def test_an_incomplete_answer_draws_no_conclusion(folder, study):
+    save(folder)
+    told = answer(f"{STUDIES[study]} --for 1ms --out out", 2)
+    assert not (told["complete"] or told["notes"] or told["warnings"])

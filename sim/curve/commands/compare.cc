@@ -252,7 +252,7 @@ ExitCode execute_compare(const Arguments& arguments) {
   Study study(arguments, scenarios,
               {arguments.all("FILES"), "compare", joined(varied, "-"), arguments.has("--plot")});
   try {
-    settle(plans, setup.seeds.size(), study.trials().pool());
+    settle(plans, setup.seeds.size(), study.trials());
   } catch (const Cancelled&) {  // NOLINT(bugprone-empty-catch): the result then has no runs.
   }
   Result result;

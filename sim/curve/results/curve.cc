@@ -38,9 +38,9 @@ std::string capacity_text(const CurveLine& line) {
   return rate_text(line.capacity) + " to " + rate_text(line.successes_at(limit.load));
 }
 
-// "654/s [630, 690]", or "<= 690/s" if a retry storm may still bring it down
+// "654/s [630, 690]", or "<= 690/s" if a retry storm or a rare fault may still bring it down
 std::string capacity_with_interval(const CurveLine& line) {
-  if (line.requests_without_collapse > 0)
+  if (line.has_only_upper_limit() && line.is_saturated)
     return "<= " + rate_text(line.capacity_interval ? line.capacity_interval->high : line.capacity);
   if (!line.capacity_interval || !line.is_saturated) return capacity_text(line);
   const auto number = [](std::uint64_t milli) { return replaced(rate_text(milli), "/s", ""); };
@@ -326,8 +326,8 @@ std::string curve_headline(const Curves& curves) {
   const CurveLine& strongest = *std::ranges::max_element(lines, {}, &CurveLine::capacity);
   const std::string most =
       formatted("{} capacity, {}", leaders_text(curves, highest, "highest"),
-                strongest.requests_without_collapse > 0 ? capacity_with_interval(strongest)
-                                                        : rate_text(strongest.capacity));
+                strongest.has_only_upper_limit() ? capacity_with_interval(strongest)
+                                                 : rate_text(strongest.capacity));
   const std::uint64_t light = lightest_common_load(curves);
   if (are_known && light > 2 * load) return most + ".";
   const std::vector<std::size_t> fastest = fastest_at(curves, load);
@@ -407,7 +407,7 @@ ResultTable line_table(const Curves& curves) {
         row.end(),
         {{"settings", object_cell(curves.settings[i])},
          {"capacity", "capacity", rate_cell(line.capacity, capacity_with_interval(line))},
-         {"capacity_low", interval.high > 0 && line.requests_without_collapse == 0
+         {"capacity_low", interval.high > 0 && !line.has_only_upper_limit()
                               ? number_cell(fixed_point(static_cast<std::int64_t>(interval.low), 3))
                               : ResultCell()},
          {"capacity_high", rate_cell(interval.high, "")},
@@ -452,7 +452,11 @@ std::vector<Note> precision_notes(const CurveLine& line, const CurveOptions& opt
       loads.push_back(to_text(point.load));
   }
   if (!loads.empty()) vague.push_back("the latencies at " + first_few(loads, 3));
-  if (!vague.empty() && options.requests == 0) {
+  if (line.misses_faults) {
+    notes.push_back(Note("faults_too_rare",
+                         "the faults recur too rarely for runs at this load, so the figures are "
+                         "only limits; set a duration to measure one span"));
+  } else if (!vague.empty() && options.requests == 0) {
     notes.push_back(
         Note("imprecise", formatted("even the longest runs leave wide intervals for {}; "
                                     "a smaller --precision allows longer ones",

@@ -10,6 +10,10 @@ ClientMetrics::ClientMetrics(const Scenario& scenario, bool splits_at_faults)
     : scenario_(&scenario) {
   const AvailabilityTally availability = empty_availability(scenario);
   tallies_ = {{{}, availability}, {{.has_only_writes = true}, availability}};
+  if (scenario.measured_from() > Time{}) {
+    tally_by_selection_[""] = tallies_.size();
+    tallies_.emplace_back(selection_of("", scenario), availability);
+  }
   for (const Metric& each : scenario.asked_metrics) {
     if (tally_by_selection_.try_emplace(each.selection(), tallies_.size()).second)
       tallies_.emplace_back(selection_of(each.selection(), scenario), availability);

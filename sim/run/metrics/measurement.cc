@@ -32,7 +32,7 @@ ServiceReport service_report_of(const MeasuredRun& run) {
   ServiceReport report;
   report.measured_until = run.world.now();
   if (run.scenario.has_template()) return report;
-  const RequestTally& all = run.requests.all();
+  const RequestTally& all = run.requests.measured();
   report.open_requests = all.open_requests();
   report.failures = failure_rows(all.failures(), run.scenario);
   report.longest_outage = all.outages_within_duration().longest(run.world.now());
@@ -156,7 +156,7 @@ Report Measurement::end_run(MetricValues of_meters) {
 RunMetrics Measurement::run_metrics(MetricValues values) const {
   RunMetrics metrics{{}, std::move(values), spared_leader_group_size_};
   if (run_.scenario.has_template()) return metrics;
-  metrics.requests = requests_->all().requests();
+  metrics.requests = requests_->measured().requests();
   for (const Metric& each : run_.scenario.asked_metrics) {
     if (each.is_pooled() && !each.selection().empty())
       metrics.selected[each.selection()] = requests_->of(each).requests();

@@ -66,7 +66,9 @@ class OfTier final : public RunMetric, public RunListener {
  public:
   OfTier(const RunView& run, const Metric& metric)
       : group_(metric.figure().substr(0, metric.figure().rfind('.'))) {
-    if (!metric.selection().empty() && run.scenario.workload)
+    const bool has_warmup =
+        metric.unit == MetricUnit::duration && run.scenario.measured_from() > Time{};
+    if ((!metric.selection().empty() || has_warmup) && run.scenario.workload)
       meter_.emplace(run.scenario, selection_of(metric.selection(), run.scenario));
   }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/cancellation.h"
 #include "sim/command/cells.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/sources.h"
@@ -95,11 +96,24 @@ std::vector<std::string> inputs_of(const SweepCommand& command, const SweepPlan&
   return inputs;
 }
 
+// Returns false if Ctrl-C or the deadline has come first. No run counts then, and nothing is
+// written.
+bool settle_in_time(const SweepCommand& command, LoadedPlan& loaded,
+                    std::optional<std::uint64_t> deadline, WorkerPool& pool) try {
+  const CancelScope scope([&] { return deadline && wall_milliseconds() >= *deadline; });
+  loaded.settle_cells(command.likely_seeds, pool);
+  return true;
+} catch (const Cancelled&) {
+  complain(
+      "ballast sweep: it has stopped while it was still choosing the duration of the runs; "
+      "allow more time, or set a duration\n");
+  return false;
+}
+
 RecordedSweep record_with_progress(const SweepCommand& command, const LoadedPlan& loaded,
                                    const Corpus& corpus, const std::string& command_line,
-                                   WorkerPool& pool, ResultDirectory& directory) {
-  std::optional<std::uint64_t> deadline;
-  if (command.time_limit) deadline = wall_milliseconds() + whole_milliseconds(*command.time_limit);
+                                   std::optional<std::uint64_t> deadline, WorkerPool& pool,
+                                   ResultDirectory& directory) {
   SweepProgressLine progress(deadline);
   const EngineOptions engine{.deadline = deadline, .display = command.quiet ? nullptr : &progress};
   return record_sweep(loaded, corpus, resume_point(command, loaded, directory),
@@ -124,9 +138,12 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
       inputs_of(command, loaded.plan));
   catch_interrupts();
   WorkerPool pool(jobs_or_default(command.jobs, scenarios));
-  loaded.settle_cells(pool);
+  std::optional<std::uint64_t> deadline;
+  if (command.time_limit) deadline = wall_milliseconds() + whole_milliseconds(*command.time_limit);
+  if (!settle_in_time(command, loaded, deadline, pool))
+    return is_interrupted() ? ExitCode::interrupted : ExitCode::inconclusive;
   const auto [part, uncounted_failures] =
-      record_with_progress(command, loaded, corpus, command_line, pool, directory);
+      record_with_progress(command, loaded, corpus, command_line, deadline, pool, directory);
   for (const RunRow& row : uncounted_failures) {
     complain(formatted(
         "ballast sweep: a run after the counted ones has violated {}:\n  {}\n", row.property,

@@ -143,6 +143,8 @@ ExitCode execute_sweep(const Arguments& arguments) {
       command.time_limit ? default_seed_count_with_time_limit : default_seed_count,
       command.min_runs);
   command.seeds = seeds_of(arguments, "1.." + std::to_string(default_runs));
+  command.likely_seeds = arguments.has("--seeds") ? command.seeds.size()
+                                                  : std::max(default_seed_count, command.min_runs);
   if (const auto time = arguments.duration("--shrink", Duration{})) {
     command.shrink_milliseconds = whole_milliseconds(*time);
   }

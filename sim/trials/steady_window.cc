@@ -1,0 +1,88 @@
+#include "sim/trials/steady_window.h"
+
+#include <algorithm>
+#include <numeric>
+
+#include "sim/base/mean.h"
+
+namespace ballast {
+namespace {
+
+Duration median_of(const Distribution& times) { return times.at(std::uint64_t{1} << 63); }
+bool is_constant(const Distribution& times) { return times.min() == times.max(); }
+
+std::optional<Duration> cycle_of(const Scenario& scenario, const Bursts* bursts) {
+  if (!scenario.open_keys.duration || scenario.until || !scenario.workload) return std::nullopt;
+  std::vector<std::pair<Duration, bool>> gaps;  // Each says whether it is constant.
+  if (bursts != nullptr) {
+    gaps.emplace_back(median_of(bursts->on) + median_of(bursts->off),
+                      is_constant(bursts->on) && is_constant(bursts->off));
+  }
+  for (const Fault& fault : scenario.faults) {
+    const bool ends = fault.lasts || fault.random_duration || fault.until ||
+                      own_duration(fault.action) || !has_duration(fault.action);
+    if (fault.when || fault.after || ends != fault.every.has_value()) return std::nullopt;
+    if (fault.every) gaps.emplace_back(median_of(*fault.every), is_constant(*fault.every));
+    const Duration latest = fault.every ? gaps.back().first : scenario.workload->earliest_start();
+    if (fault.at - Time{} > latest) return std::nullopt;
+  }
+  // Random gaps have no cycle, but a stretch of several is much like the next.
+  Duration period = 1_ns, least;
+  for (const auto& [gap, is_exact] : gaps) {
+    if (gap > max_steady_length) return std::nullopt;
+    least = std::max(least, is_exact ? gap : gap * 4);
+    if (!is_exact || gap == Duration{}) continue;
+    const std::int64_t factor = period.ns / std::gcd(period.ns, gap.ns);
+    if (factor > max_steady_length / gap) return std::nullopt;
+    period = gap * factor;
+  }
+  return in_whole_cycles(least, period);
+}
+
+std::uint64_t rarity_of_long_jobs(const Scenario& s) {
+  std::uint64_t rarest = 1;
+  for (const NodeGroup& group : s.groups) {
+    rarest = std::max(rarest, group.algorithm->options(group.config).rarity_of_long_jobs());
+    for (const NodeVariant& each : group.variants)
+      rarest = std::max(rarest, group.algorithm->options(each.config).rarity_of_long_jobs());
+    const CpuSpec& cpu = s.cpu_of(group);
+    for (const Distribution* cost :
+         {&cpu.receive, &cpu.send, &cpu.apply, &cpu.request, &s.disk_of(group).flush})
+      rarest = std::max(rarest, is_constant(*cost) ? 1 : rarity_of_tail({{{*cost}}}));
+  }
+  return rarest;
+}
+
+std::uint64_t shortfall_of_cycles(const Scenario& scenario, Duration window) {
+  const Duration needed = std::max(cycle_of(scenario).value_or(Duration{}) * 2, 1_ns);
+  return static_cast<std::uint64_t>((needed - 1_ns) / std::max(window, 1_ns)) + 1;
+}
+
+}  // namespace
+
+std::optional<Duration> cycle_of_faults(const Scenario& scenario) {
+  return cycle_of(scenario, /*bursts=*/nullptr);
+}
+
+std::optional<Duration> cycle_of(const Scenario& scenario) {
+  return cycle_of(scenario,
+                  scenario.workload ? std::get_if<Bursts>(&scenario.workload->arrivals) : nullptr);
+}
+
+Duration in_whole_cycles(Duration time, Duration cycle) {
+  return cycle == Duration{} ? time : cycle * ((time.ns + cycle.ns - 1) / cycle.ns);
+}
+
+std::uint64_t shortfall_of(const Scenario& scenario, Duration window, std::uint64_t requests) {
+  return std::max(shortfall_of_cycles(scenario, window),
+                  2 * rarity_of_long_jobs(scenario) / (requests + 1) + 1);
+}
+
+void doubt_window(const Scenario& scenario, Duration window, RunMetrics& metrics) {
+  const Requests& requests = metrics.requests;
+  if (shortfall_of(scenario, window, requests.count()) > 1) metrics.steadiness.brief_runs = 1;
+  if (shortfall_of_cycles(scenario, window) > 1) metrics.steadiness.falling_runs = 1;
+  metrics.steadiness.collapsed_runs = 2 * requests.failed > requests.count();
+}
+
+}  // namespace ballast
