@@ -4,6 +4,7 @@
 ALLOWED = {
     ("layers", "algorithms/balancing/inference/checks/meter.cc"):
         "quantiles from sim/measure/histogram.h, which itself needs only sim/base",
+    ("portable shell", ".github/actions/sweep/toolchain"): "installs programs for Linux only",
     ("portable shell", "scripts/cpus"): "takes getconf where there is no nproc",
     ("thread_local", "sim/base/assert.cc"):
         "the replay command of a failed SIM_ASSERT, which the simulation never reads",

@@ -46,7 +46,7 @@ std::uint64_t rarity_of_tail(std::span<const MixturePart> mixture) {
     }
   }
   if (moment == 0) return 1;
-  std::ranges::sort(pieces, std::greater{});
+  std::ranges::stable_sort(pieces, std::greater{});
   Wide of_tail = 0;
   std::uint64_t tail = 0;
   for (auto each = pieces.begin(); 2 * of_tail < moment; ++each) {

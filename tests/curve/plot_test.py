@@ -206,7 +206,8 @@ class Plots(simulator.Case):
         results = data.read(self.folder / "curve")
         curve.draw_panel(panel, results, summary["lines"][:1], "throughput")
         # Only the probe at three times the capacity is left out.
-        self.assertEqual(list(panel.lines[0].get_xdata()), [each["offered"] for each in points[:-1]])
+        self.assertEqual(list(panel.lines[0].get_xdata()),
+                         [each["offered"] for each in points[:-1]])
         self.assertTrue(points[-2]["overloaded"])
         quantity = panel.get_ylabel()
         self.assertTrue(quantity and quantity in drawn, quantity)

@@ -178,10 +178,10 @@ def test_runs_grow_until_they_have_met_the_rare_long_jobs(folder):
     assert mean["low"] < truth * 1e9 < mean["high"]
 
 
-@pytest.mark.parametrize("first", ["4s", "20h"])
+@pytest.mark.parametrize("first", [{"at": "4s"}, {}])
 def test_runs_that_are_too_short_for_a_recurring_fault_give_no_interval(folder, first):
     mean = mean_of_sweep(folder, QUEUE, budget={"events": 200_000},
-                         faults=[{"at": first, "every": "24h", "for": "3s", "pause": 1}])
+                         faults=[{**first, "every": "24h", "for": "3s", "pause": 1}])
     assert (mean["settled"], mean["low"], mean["high"]) == (False, None, None)
 
 
@@ -210,3 +210,15 @@ def test_an_incomplete_answer_draws_no_conclusion(folder, study):
     save(folder)
     told = answer(f"{STUDIES[study]} --for 1ms --out out", 2)
     assert not (told["complete"] or told["notes"] or told["warnings"])
+
+
+def test_a_given_warm_up_is_the_default_start_of_every_selection(folder):
+    metrics = "p99{0},mean{0},throughput{0},failed{0}"
+    save(folder, duration="4s", faults=[{"at": "500ms", "for": "300ms", "pause": 1}])
+    line = "compare s.json --vary count=1,2 --seeds 1..3 --out out --metrics "
+    tagged = answer(line + metrics.format("{from:2s}"))["values"][0]
+    workload = {**QUEUE["workload"], "measure_from": "2s"}
+    save(folder, json.loads((folder / "s.json").read_text()), workload=workload)
+    warm = answer(line + metrics.format(""))["values"][0]
+    for name in "p99", "mean":
+        assert warm[f"{name}_ns"] == tagged[f"{name}{{from:2s}}_ns"]

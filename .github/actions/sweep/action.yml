@@ -57,7 +57,9 @@ runs:
         key: ${{ steps.sources.outputs.key }}
     - name: Check the compiler and CMake
       id: tools
-      if: inputs.simulator != 'ballast' || (inputs.archive == '' && steps.cache.outputs.cache-hit != 'true')
+      if: >-
+        inputs.simulator != 'ballast' ||
+        (inputs.archive == '' && steps.cache.outputs.cache-hit != 'true')
       shell: bash
       run: '"$GITHUB_ACTION_PATH/toolchain" --check || echo old=true >>"$GITHUB_OUTPUT"'
     - uses: mamba-org/setup-micromamba@v2
