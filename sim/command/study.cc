@@ -80,6 +80,8 @@ ExitCode Study::finish(Result result, ExitCode code, const ResultTable& table,
     // The rest would draw conclusions from runs that are missing. A violation stands.
     if (code != ExitCode::violated) result.explanation = {};
     result.notes = result.warnings = {};
+    result.method = {};
+    for (ResultTable& each : result.tables) each.page_title = "Incomplete";
     code = is_interrupted()             ? ExitCode::interrupted
            : code == ExitCode::violated ? code
                                         : ExitCode::inconclusive;

@@ -79,9 +79,8 @@ class LoadBoundary : public Boundary {
   // goes down to the one at which requests hardly ever meet. It gives up sooner if even the
   // requests of a single client, which never meet, are not good.
   bool look_lower() {
-    const CurvePoint& single = cells_.single_client();
     const std::uint64_t lower = cells_.measured().begin()->first.milli / 4;
-    return lower * (has_hope() ? max_idle_factor : max_guess_factor) >= single.throughput &&
+    return lower * (has_hope() ? max_idle_factor : max_guess_factor) >= cells_.single_rate() &&
            want({rung_of(lower)}, LoadCells::few_runs);
   }
   bool has_hope() const {

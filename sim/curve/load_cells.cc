@@ -86,20 +86,35 @@ void LoadCells::measure_light_loads() {
     return point_of(load, cell, {options_->metrics, options_->objectives});
   };
   single_client_ = point_at(calm, {.clients = 1}, single_client_requests, 1);
+  single_rate_ = single_client_.throughput;
   if (scenario_->faults.empty()) return;
-  OfferedLoad light{three_digits(single_client_.throughput / 2)};
+  // One client overloads nothing, so it shows how much the faults slow the system down.
+  const std::uint64_t slowed =
+      point_at(*scenario_, {.clients = 1}, single_client_requests, 1).throughput;
+  if (slowed > 0) single_rate_ = std::min(single_rate_, slowed);
+  OfferedLoad light{three_digits(single_rate_ / 2)};
   for (int halvings = 0; halvings < max_halvings && single_client_.keep_up(); ++halvings) {
     const CurvePoint control = point_at(calm, light, first_requests, 1);
     if (control.failed * first_requests <= control.invoked) break;
     light = {three_digits(light.milli / 2)};
   }
-  CurvePoint faulty;
-  for (std::uint64_t runs = min_runs_for_interval;
-       runs <= max_light_runs && faulty.invoked < enough_light_requests;
-       runs += min_runs_for_interval)
-    faulty = point_at(*scenario_, light, first_requests, runs);
-  if (faulty.unserved() * 200 > faulty.invoked)
-    cost_of_faults_ = faulty.unserved() * millionths / faulty.invoked;
+  const auto cost_at = [&](OfferedLoad load) -> std::uint64_t {
+    CurvePoint faulty;
+    for (std::uint64_t runs = min_runs_for_interval;
+         runs <= max_light_runs && faulty.invoked < enough_light_requests;
+         runs += min_runs_for_interval)
+      faulty = point_at(*scenario_, load, first_requests, runs);
+    if (faulty.unserved() * 200 <= faulty.invoked) return 0;
+    return faulty.unserved() * millionths / faulty.invoked;
+  };
+  // Faults cost the same share at any load. A share that falls with the load is overload.
+  cost_of_faults_ = cost_at(light);
+  for (int halvings = 0; halvings < max_halvings && cost_of_faults_ > 0; ++halvings) {
+    light = {three_digits(light.milli / 2)};
+    const std::uint64_t lighter = light.milli > 0 ? cost_at(light) : cost_of_faults_;
+    if (2 * lighter > cost_of_faults_) break;
+    cost_of_faults_ = lighter;
+  }
 }
 
 // --- Effort --------------------------------------------------------------------------------------

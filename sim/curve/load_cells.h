@@ -56,6 +56,7 @@ class LoadCells {
   const std::map<OfferedLoad, Measured>& measured() const { return measured_; }
   const Measured& at(OfferedLoad load) const { return measured_.at(load); }
   const CurvePoint& single_client() const { return single_client_; }  // It has run without faults.
+  std::uint64_t single_rate() const { return single_rate_; }  // its throughput with the faults
   std::uint64_t cost_of_faults() const { return cost_of_faults_; }
 
   std::uint64_t runs_for(Effort effort) const;
@@ -96,6 +97,7 @@ class LoadCells {
   const CurveOptions* options_;
   Trials* trials_;
   CurvePoint single_client_;
+  std::uint64_t single_rate_ = 0;
   std::uint64_t cost_of_faults_ = 0;  // See CurveLine.
   std::uint64_t fixed_requests_;      // If this is not 0, each window has so many.
   bool has_checks_ = true;

@@ -222,3 +222,11 @@ def test_a_given_warm_up_is_the_default_start_of_every_selection(folder):
     warm = answer(line + metrics.format(""))["values"][0]
     for name in "p99", "mean":
         assert warm[f"{name}_ns"] == tagged[f"{name}{{from:2s}}_ns"]
+
+
+@pytest.mark.parametrize("at", ["0s", "1s"])
+def test_a_lasting_slowdown_lowers_the_capacity_and_costs_no_requests(folder, at):
+    save(folder, workload={}, faults=[{"at": at, "slow_node": {"nodes": "web", "factor": 10}}])
+    told = answer("curve s.json --no-plot --no-bottleneck")
+    assert told["lines"][0]["capacity"] == pytest.approx(10, rel=0.25)
+    assert not any("the faults cost" in note["message"] for note in told["notes"])
