@@ -76,8 +76,10 @@ std::uint64_t balancing::EndpointConfig::rarity_of_long_jobs() const {
   for (const RequestKindOptions& kind : kinds) jobs.push_back({kind.service, kind.share});
   if (kinds.empty()) jobs.push_back({service});
   const std::uint64_t of_resource =
-      shared_resource ? rarity_of_tail({{{shared_resource->hold_time}}}) : 1;
-  return std::max(rarity_of_tail(jobs), of_resource);
+      shared_resource
+          ? rarity_of_tail({{{shared_resource->hold_time}}}, shared_resource->concurrency)
+          : 1;
+  return std::max(rarity_of_tail(jobs, concurrency), of_resource);
 }
 
 // `work` selects the kind of the request first, and then a quantile within that kind. The kind is a

@@ -29,20 +29,21 @@ Duration mean_of(const Distribution& distribution) {
   return {static_cast<std::int64_t>(static_cast<std::uint64_t>(sum >> halvings))};
 }
 
-std::uint64_t rarity_of_tail(std::span<const MixturePart> mixture) {
+std::uint64_t rarity_of_tail(std::span<const MixturePart> mixture, std::uint32_t workers) {
   constexpr int halvings = 30;
   constexpr Duration longest{std::int64_t{1} << 44};  // Its square leaves room for the weights.
   std::uint64_t shares = 0;
   for (const MixturePart& each : mixture) shares += each.share;
-  std::vector<std::pair<Wide, std::uint64_t>> pieces;  // Each has a square, and its weight.
+  std::vector<std::pair<Wide, std::uint64_t>> pieces;  // Each has a power, and its weight.
   Wide moment = 0;
   for (const auto& [distribution, share] : mixture) {
     for (int piece = 1; piece <= halvings; ++piece) {
       const std::uint64_t middle = -(std::uint64_t{3} << (63 - piece));
       const auto ns = static_cast<Wide>(std::min(distribution.at(middle), longest).ns);
       const std::uint64_t weight = (std::uint64_t{share} << (halvings - piece)) / shares;
-      pieces.emplace_back(ns * ns, weight);
-      moment += ns * ns * weight;
+      const Wide power = workers < 10 ? ns * ns : ns;
+      pieces.emplace_back(power, weight);
+      moment += power * weight;
     }
   }
   if (moment == 0) return 1;

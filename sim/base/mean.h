@@ -16,8 +16,9 @@ struct MixturePart {
   const Distribution& distribution;
   std::uint32_t share = 1;
 };
-// Returns n if one value in n is among the largest, which make up half of the second moment. Those
-// values decide how long a queue is. It is right within a factor of about two, and at most 2^30.
-std::uint64_t rarity_of_tail(std::span<const MixturePart> mixture);
+// Returns n if one job in n is among the longest, which decide the mean latency. They make up half
+// of the second moment, because others queue behind them. With ten workers or more, one job blocks
+// too little for that, and the mean counts. It is right within a factor of about two.
+std::uint64_t rarity_of_tail(std::span<const MixturePart> mixture, std::uint32_t workers = 1);
 
 }  // namespace ballast

@@ -98,13 +98,16 @@ std::string percentiles_text(const Requests& requests) {
   return joined(parts);
 }
 
-void add_requests(const RunOutcome& outcome, const Requests& requests,
+void add_requests(const Scenario& scenario, const RunOutcome& outcome, const Requests& requests,
                   std::vector<ResultLine>& lines) {
   if (outcome.operations.invoked == 0) return;
   lines.push_back(
       {"operations",
        formatted(
-           "{} failed: {} ok{}{}{}{}; {} ok/s", share_text(requests.failed, requests.count()),
+           "{} failed{}: {} ok{}{}{}{}; {} ok/s", share_text(requests.failed, requests.count()),
+           scenario.measured_from() > Time{}
+               ? formatted(" from {} on; in the whole run", scenario.measured_from())
+               : "",
            with_commas(outcome.operations.ok),
            outcome.operations.fail == 0 ? "" : ", " + counted(outcome.operations.fail, "error"),
            if_any(outcome.operations.info, ", {} unanswered"),
@@ -231,7 +234,7 @@ std::vector<ResultLine> run_details(const Scenario& scenario, const RunOutcome& 
       {"happened", activity(outcome)},
       {"messages", messages(outcome.counters)},
       {"faults", faults(outcome, scenario.node_names())}};
-  if (!scenario.has_template()) add_requests(outcome, outcome.metrics.requests, lines);
+  if (!scenario.has_template()) add_requests(scenario, outcome, outcome.metrics.requests, lines);
   if (outcome.statistics) {
     for (const std::string& each : to_text(*outcome.statistics))
       lines.push_back({"statistics", each});

@@ -310,6 +310,7 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
   scenario.check.drop_later_phases();
   // Neither a cut nor a budget may change the faults that a seed draws.
   scenario.until.reset();
+  scenario.workload->measure_from.reset();
   scenario.budget.events = max_baseline_events;
   scenario.budget.megabytes = std::max(scenario.budget.megabytes, BudgetSpec{}.megabytes);
   BaselineRecorder recorder(scenario);
@@ -385,6 +386,7 @@ bool shrink_store(Scenario& scenario, const Baseline& baseline) {
     trial.seed = 1;  // The baseline has measured the time of the first answer with this seed.
     trial.expect.reset();
     trial.check.drop_later_phases();
+    trial.workload->measure_from.reset();
     trial.workload->start = times.first_answer_at - Time{};
     const Duration length = times.recovery_time + times.median_latency * trial_requests;
     trial.duration = trial.workload->earliest_start() + length;

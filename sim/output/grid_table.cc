@@ -175,13 +175,14 @@ std::string grid_label(std::span<const std::string> axes, std::span<const std::s
 
 std::string span_text(const CellSpec& cell) {
   if (!cell.profile.empty()) return "runs with random faults";
-  if (!cell.warmup) return "the first " + to_text(cell.length);
-  return formatted("the time after the warm-up, from {} to {}", to_text(*cell.warmup),
-                   to_text(cell.length));
+  const Duration from = cell.warmup.value_or(cell.measure_from);
+  if (from == Duration{}) return "the first " + to_text(cell.length);
+  return formatted("the time after the warm-up, from {} to {}", from, cell.length);
 }
 
 ResultRow span_columns(const CellSpec& cell) {
-  const std::string span = to_text(cell.warmup.value_or(Duration{})) + ".." + to_text(cell.length);
+  const std::string span =
+      to_text(cell.warmup.value_or(cell.measure_from)) + ".." + to_text(cell.length);
   return {{"steady", cell.warmup.has_value()},
           {"span", cell.profile.empty() ? span : ResultCell()}};
 }

@@ -99,6 +99,7 @@ void Scenario::end_at(Duration end) {
   const auto too_late = [&](const auto& each) { return each.at > Time{} + duration; };
   std::erase_if(faults, too_late);
   if (workload && workload->script) std::erase_if(*workload->script, too_late);
+  if (workload && workload->measure_from >= end) workload->measure_from.reset();
   if (workload && workload->final_reads && too_late(*workload->final_reads))
     workload->final_reads.reset();
 }

@@ -41,6 +41,10 @@ class WorkloadValidator {
         wrong(ErrorCode::conflict, "workload.final_reads last until " + to_text(last) +
                                        ", after the end of the run; raise the duration");
     }
+    if (workload_.measure_from >= scenario_.duration && !scenario_.has_random_faults) {
+      wrong(ErrorCode::conflict, "workload.measure_from is " + to_text(*workload_.measure_from) +
+                                     ", so no request would count; raise the duration");
+    }
     const auto rate_is_zero = [](const auto& arrivals) {
       if constexpr (requires { arrivals.rate; }) return arrivals.rate.is_zero();
       return false;

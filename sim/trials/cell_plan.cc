@@ -42,6 +42,7 @@ void CellPlan::describe() {
   spec.digest = to_hex(digest(identity_of(scenario) + spec.profile));
   if (scenario.expect) spec.expect = scenario.expect->verdict;
   spec.length = scenario.length();
+  spec.measure_from = scenario.measured_from() - Time{};
 }
 
 void CellPlan::note_setting(const std::string& path, const std::string& value) {

@@ -45,8 +45,9 @@ struct CellSpec {
   std::uint64_t larger_events = 0;
   std::uint64_t larger_megabytes = 0;
   // With a warm-up, the figures of the requests leave it out, and are meant to be those of the
-  // steady state. Otherwise they are those of the whole length.
+  // steady state. Otherwise they are those of the span from `measure_from` on.
   Duration length = {};
+  Duration measure_from = {};
   std::optional<Duration> warmup = {};
   bool has_settled_pilot = false;  // Other seeds have settled within this length.
 
@@ -64,6 +65,7 @@ struct CellSpec {
                                         field("larger_megabytes", &CellSpec::larger_megabytes),
                                         field("length", &CellSpec::length),
                                         field("warmup", &CellSpec::warmup),
+                                        field("measure_from", &CellSpec::measure_from),
                                         field("has_settled_pilot", &CellSpec::has_settled_pilot)};
   friend bool operator==(const CellSpec&, const CellSpec&) = default;
 };

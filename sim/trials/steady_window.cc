@@ -26,17 +26,19 @@ std::optional<Duration> cycle_of(const Scenario& scenario, const Bursts* bursts)
     const Duration latest = fault.every ? gaps.back().first : scenario.workload->earliest_start();
     if (fault.at - Time{} > latest) return std::nullopt;
   }
-  // Random gaps have no cycle, but a stretch of several is much like the next.
-  Duration period = 1_ns, least;
+  // Random gaps have no cycle, and several periods may have a very long one. But a stretch of four
+  // of the longest gaps is much like the next.
+  Duration period = 1_ns, longest;
+  bool has_period = true;
+  for (const auto& [gap, is_exact] : gaps) longest = std::max(longest, gap);
+  if (longest > max_steady_length) return std::nullopt;
   for (const auto& [gap, is_exact] : gaps) {
-    if (gap > max_steady_length) return std::nullopt;
-    least = std::max(least, is_exact ? gap : gap * 4);
-    if (!is_exact || gap == Duration{}) continue;
+    if (gap == Duration{}) continue;
     const std::int64_t factor = period.ns / std::gcd(period.ns, gap.ns);
-    if (factor > max_steady_length / gap) return std::nullopt;
-    period = gap * factor;
+    has_period = has_period && is_exact && factor <= longest * 4 / gap;
+    if (has_period) period = gap * factor;
   }
-  return in_whole_cycles(least, period);
+  return has_period ? in_whole_cycles(longest, period) : longest * 4;
 }
 
 std::uint64_t rarity_of_long_jobs(const Scenario& s) {
@@ -82,7 +84,7 @@ void doubt_window(const Scenario& scenario, Duration window, RunMetrics& metrics
   const Requests& requests = metrics.requests;
   if (shortfall_of(scenario, window, requests.count()) > 1) metrics.steadiness.brief_runs = 1;
   if (shortfall_of_cycles(scenario, window) > 1) metrics.steadiness.falling_runs = 1;
-  metrics.steadiness.collapsed_runs = 2 * requests.failed > requests.count();
+  metrics.steadiness.collapsed_runs = 10 * requests.failed > 9 * requests.count();
 }
 
 }  // namespace ballast

@@ -200,9 +200,8 @@ def test_a_capacity_without_the_rare_faults_is_an_upper_limit(folder):
 
 def test_the_time_limit_of_a_sweep_covers_the_choice_of_the_duration(folder):
     save(folder)
-    ballast("sweep", "s.json", "--profile", "none", "--set", f"{RATE}=99/s", "--for", "1ms",
-            "--out", "out", code=2)
-    assert not (folder / "out/runs.csv").exists()
+    told = answer(f"sweep s.json --profile none --set {RATE}=99/s --for 1ms --out out", 2)
+    assert not told["complete"] and not (folder / "out/runs.csv").exists()
 
 
 @pytest.mark.parametrize("study", STUDIES)
@@ -222,6 +221,9 @@ def test_a_given_warm_up_is_the_default_start_of_every_selection(folder):
     warm = answer(line + metrics.format(""))["values"][0]
     for name in "p99", "mean":
         assert warm[f"{name}_ns"] == tagged[f"{name}{{from:2s}}_ns"]
+    assert (warm["steady"], warm["span"]) == (False, "2s..4s")
+    error, = answer("run s.json --set workload.measure_from=4s", 65)["errors"]
+    assert "measure_from" in error["message"]
 
 
 @pytest.mark.parametrize("at", ["0s", "1s"])
@@ -230,3 +232,15 @@ def test_a_lasting_slowdown_lowers_the_capacity_and_costs_no_requests(folder, at
     told = answer("curve s.json --no-plot --no-bottleneck")
     assert told["lines"][0]["capacity"] == pytest.approx(10, rel=0.25)
     assert not any("the faults cost" in note["message"] for note in told["notes"])
+
+
+@pytest.mark.parametrize("config, faults", [
+    ({"service": {"pareto": {"min": "1ms", "max": "100s", "alpha": 1.5}}, "concurrency": 64}, []),
+    ({"service": {"exponential": "35ms"}, "queue_limit": 2}, []),
+    ({}, [{"every": f"{gap}s", "for": "50ms", "pause": 1} for gap in (7, 11, 13, 17, 19)])],
+    ids=["long jobs that block nobody", "half is shed", "many periods"])
+def test_a_steady_system_gets_an_interval(folder, config, faults):
+    save(folder, nodes={"web": {"algorithm": "endpoint", "config": config}}, faults=faults)
+    row, = answer(f"sweep s.json --profile none --vary {RATE}=54/s --metrics mean --seeds 1..10 "
+                  "--out out")["values"]
+    assert row["mean_ns"]["high"]

@@ -104,9 +104,12 @@ bool settle_in_time(const SweepCommand& command, LoadedPlan& loaded,
   loaded.settle_cells(command.likely_seeds, pool);
   return true;
 } catch (const Cancelled&) {
-  complain(
-      "ballast sweep: it has stopped while it was still choosing the duration of the runs; "
-      "allow more time, or set a duration\n");
+  const Result result{.headline =
+                          "INCOMPLETE: the sweep was still choosing the duration of its runs; "
+                          "allow more time, or set a duration.",
+                      .data = {{"complete", false}}};
+  std::ignore =
+      print(command.format == Format::json ? result_json(result) : result.headline + "\n");
   return false;
 }
 
