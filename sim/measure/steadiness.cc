@@ -80,7 +80,7 @@ std::vector<Wide> SteadinessMeter::batch_means(std::size_t batches) const {
   const std::size_t marks = sums_.size() - 1;
   for (std::size_t b = 0; b < batches; ++b) {
     const std::size_t first = marks * b / batches, end = marks * (b + 1) / batches;
-    means.push_back((sums_[end] - sums_[first]) / ((end - first) * stride_));
+    means.push_back((sums_[end] - sums_[first]) / (Wide{end - first} * stride_));
   }
   return means;
 }

@@ -10,7 +10,7 @@
 
 namespace ballast {
 
-inline constexpr Duration max_steady_length = 30 * 24 * 3600_s;
+inline constexpr Duration max_steady_length = 3600_s * 24 * 30;
 
 // Returns the time after which the faults repeat themselves, or 0 if they never change. Returns
 // nothing if the user has set the duration, or if some fault is an incident.

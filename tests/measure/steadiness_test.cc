@@ -38,7 +38,7 @@ TEST_CASE("a busier queue needs longer runs to settle, and an overloaded one nev
 TEST_CASE("the requests of a busy queue count as few independent ones") {
   // Daley (1968): at a load of 0.9, the mean of n requests varies as that of n / 360 would.
   const std::uint64_t independent = of_queue(0.9, 100'000).independent_of(1'000'000);
-  CHECK((independent > 1'000'000 / 360 / 2 && independent < 1'000'000 / 360 * 2));
+  CHECK((independent > 1'000'000 / 360 / 2 && independent < 2'000'000 / 360));
 }
 
 }  // namespace

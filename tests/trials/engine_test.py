@@ -226,10 +226,11 @@ def test_a_given_warm_up_is_the_default_start_of_every_selection(folder):
     assert "measure_from" in error["message"]
 
 
-@pytest.mark.parametrize("at", ["0s", "1s"])
-def test_a_lasting_slowdown_lowers_the_capacity_and_costs_no_requests(folder, at):
+# An incident keeps the ten seconds of the scenario, which have too few requests for a verdict.
+@pytest.mark.parametrize("at, code", [("0s", 0), ("1s", 2)])
+def test_a_lasting_slowdown_lowers_the_capacity_and_costs_no_requests(folder, at, code):
     save(folder, workload={}, faults=[{"at": at, "slow_node": {"nodes": "web", "factor": 10}}])
-    told = answer("curve s.json --no-plot --no-bottleneck")
+    told = answer("curve s.json --no-plot --no-bottleneck", code)
     assert told["lines"][0]["capacity"] == pytest.approx(10, rel=0.25)
     assert not any("the faults cost" in note["message"] for note in told["notes"])
 
