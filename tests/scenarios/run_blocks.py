@@ -25,7 +25,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 # If standard error is not a terminal, a slow command prints progress lines. They depend on the
 # machine, so documents omit them.
 PROGRESS = re.compile(r"[\d,]+ of [\d,]+ runs, [\d,]+/(s|min), .*|.* s simulated, [\d,]+ events/s.*"
-                      r"|(measuring .*|shrinking .*|fitting|trying the fix): [\d,]+ runs? in \d+ s")
+                      r"|(measuring.*|shrinking .*|fitting|trying the fix): [\d,]+ runs? in \d+ s")
 SETS_UP = ("scripts/test", "scripts/nightly")  # these run this very test
 
 
