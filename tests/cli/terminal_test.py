@@ -93,7 +93,7 @@ class Texts(Case):
         self.assertRegex(result, "^small ")
 
     def test_a_curve_shows_a_rough_table_and_erases_it(self):
-        rough = re.compile(r"capacity \d.*\n.*\bruns\b")
+        rough = re.compile(r"capacity \d.*\n.*?\bruns\b")
         shown = self.on_terminal(
             [BALLAST, "curve", self.small, "--set", "cpu.request=1ms", "--precision", "1%"],
             lambda text, _, curve: rough.search(text) and not curve.send_signal(signal.SIGINT))
