@@ -30,7 +30,7 @@ class Choice(simulator.Case):
         self.write("bin/ctest", f"""#!/bin/sh
             shift 2
             {shutil.which("ctest")} --test-dir build/release/tests -N "$@"
-            echo '100% tests passed, 0 tests failed out of 1'""")
+            echo '100% tests passed out of 1'""")
         for name in ("folders.txt", "CTestTestfile.cmake"):
             self.write(f"build/release/tests/{name}", (BUILD / "tests" / name).read_text())
         (self.folder / "build/asan").symlink_to("release")
