@@ -81,8 +81,9 @@ class Release(unittest.TestCase):
         node = home / "it's/mine/node.py"
         correct = node.read_text()
         wrong = correct.replace("slot=1, value=self.proposal", "slot=1, value=99999")
+        # The violation ends each run before liveness is judged, and that is an error.
         for source, archive, expected in ((correct, self.archive, set()),
-                                          (wrong, self.archive.as_uri(), {"failure"}),
+                                          (wrong, self.archive.as_uri(), {"failure", "error"}),
                                           ("no Python", self.archive, {"error"})):
             node.write_text(source)
             shutil.rmtree(home / "results", ignore_errors=True)

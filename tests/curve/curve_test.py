@@ -116,7 +116,7 @@ class Curve(simulator.Case):
         point, = (each for each in self.points(line) if each["offered"] == line["within_objective"])
         self.assertEqual(point["p99_ns"], line["confirmation"]["p99_ns"])
         self.assertLessEqual(point["p99_ns"]["high"], 300e6)
-        self.assertGreaterEqual(point["p99_ns"]["runs"], 12)
+        self.assertGreaterEqual(point["p99_ns"]["runs"], 6)  # The fresh runs replace the first.
 
     def test_a_line_is_beaten_only_at_a_load_that_it_clearly_misses(self):
         """The p99 of M/M/1 is ln(100) / (1 / service - load): 92.1 ms at 10 ms and 50/s.

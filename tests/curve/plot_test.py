@@ -95,9 +95,9 @@ class Plots(simulator.Case):
 
     def test_the_same_bytes_come_out_whatever_the_environment(self):
         digests = []
-        for out, environment in (("a", {}), ("b", {"LC_ALL": "C", "TZ": "Asia/Kathmandu",
-                                                   "SOURCE_DATE_EPOCH": "1", "MPLBACKEND": "svg",
-                                                   "PYTHONHASHSEED": "7"})):
+        odd = {"LC_ALL": "C", "TZ": "Asia/Kathmandu", "SOURCE_DATE_EPOCH": "1", "MPLBACKEND": "svg",
+               "PYTHONHASHSEED": "7"}
+        for out, environment in (("plain_bytes", {}), ("odd_bytes", odd)):
             for name in ("raft", "grid"):
                 self.plot(name, "all", "--out", f"{out}/{name}", env=environment)
             files = sorted((self.folder / out).rglob("*.*"))

@@ -1,5 +1,6 @@
 cmake_minimum_required(VERSION 4.4)
 project(mynode LANGUAGES CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # Delete this line if you use modules.
 
 # Use an installed Ballast (-DCMAKE_PREFIX_PATH=...), or build one from its source tree.
 set(BALLAST_SOURCE_DIR "" CACHE PATH "A checkout of Ballast; empty to use the installed package")
