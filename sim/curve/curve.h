@@ -68,7 +68,7 @@ struct CurveLine {
   // this many requests, and is an upper limit. The confirmed load stays the headroom below it.
   std::uint64_t requests_without_collapse = 0;
   static constexpr std::uint64_t collapse_headroom_percent = 10;
-  bool misses_faults = false;  // So did the runs at the capacity; see LoadFigures.
+  bool misses_faults = false;  // The runs at the capacity have not waited for the rare faults.
   // The share of the requests that the faults cost at a light load, in millionths. These failures
   // are no sign of overload.
   std::uint64_t cost_of_faults = 0;

@@ -135,6 +135,7 @@ class LoadWindow final : public Recorder {
   // then whenever a quarter more have begun. An overloaded system never warms up. Its window begins
   // after half of the longest window, and shows that its backlog grows.
   bool may_begin_window(Time now) {
+    // By now the rate of requests is known, also in a closed loop, and so the size of a cycle.
     if (invoked == requests_ / 3 &&
         cycle_ / max_cycle_requests * static_cast<std::int64_t>(invoked) > now - start_) {
       cycle_ = {};

@@ -24,7 +24,7 @@ Duration in_whole_cycles(Duration time, Duration cycle);
 // as many requests as bring one of the long jobs.
 std::uint64_t shortfall_of(const Scenario& scenario, Duration window, std::uint64_t requests);
 
-// Counts the run in its Steadiness if it falls short, or has collapsed.
+// Counts the run in its Steadiness if it falls short, or if over 90 % of its requests have failed.
 void doubt_window(const Scenario& scenario, Duration window, RunMetrics& metrics);
 
 }  // namespace ballast
