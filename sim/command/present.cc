@@ -98,26 +98,32 @@ std::string percentiles_text(const Requests& requests) {
   return joined(parts);
 }
 
+std::string outcomes_text(const RunOutcome& outcome) {
+  const auto& counts = outcome.operations;
+  return formatted("{} ok{}{}{}{}", with_commas(counts.ok),
+                   counts.fail == 0 ? "" : ", " + counted(counts.fail, "error"),
+                   if_any(counts.info, ", {} unanswered"),
+                   if_any(counts.open, ", {} open at the end"),
+                   is_backlog(counts.open, counts.invoked)
+                       ? formatted(" ({})", share_text(counts.open, counts.invoked))
+                       : "");
+}
+
 void add_requests(const Scenario& scenario, const RunOutcome& outcome, const Requests& requests,
                   std::vector<ResultLine>& lines) {
   if (outcome.operations.invoked == 0) return;
-  lines.push_back(
-      {"operations",
-       formatted(
-           "{} failed{}: {} ok{}{}{}{}; {} ok/s", share_text(requests.failed, requests.count()),
-           scenario.measured_from() > Time{}
-               ? formatted(" from {} on; in the whole run", scenario.measured_from())
-               : "",
-           with_commas(outcome.operations.ok),
-           outcome.operations.fail == 0 ? "" : ", " + counted(outcome.operations.fail, "error"),
-           if_any(outcome.operations.info, ", {} unanswered"),
-           if_any(outcome.operations.open, ", {} open at the end"),
-           is_backlog(outcome.operations.open, outcome.operations.invoked)
-               ? formatted(" ({})", share_text(outcome.operations.open, outcome.operations.invoked))
-               : "",
-           fixed_point(
-               static_cast<std::int64_t>((outcome.metrics.requests.throughput.milli() + 50) / 100),
-               1))});
+  const std::string failed = share_text(requests.failed, requests.count());
+  const std::string rate =
+      fixed_point(static_cast<std::int64_t>((requests.throughput.milli() + 50) / 100), 1);
+  if (scenario.measured_from() == Time{}) {
+    lines.push_back(
+        {"operations", formatted("{} failed: {}; {} ok/s", failed, outcomes_text(outcome), rate)});
+  } else {
+    lines.push_back({"operations", "in the whole run: " + outcomes_text(outcome)});
+    if (requests.count() == 0) return;
+    lines.push_back({"operations", formatted("from {} on: {} failed; {} ok/s",
+                                             scenario.measured_from(), failed, rate)});
+  }
   if (requests.count() == 0) return;
   lines.push_back({"latency", percentiles_text(requests)});
   if (requests.failed > 0 && requests.answered.count() > 0)

@@ -260,7 +260,8 @@ void SlowRequestMeter::see_fact(const Occurrence& seen) {
       trace->parent_of_call[called->request] = called->parent;
   } else if (const auto* returned = seen.fact->get_if<Returned>()) {
     const Trace* trace = trace_of(returned->request);
-    if (trace != nullptr && returned->outcome == Completion::ok) {
+    if (trace != nullptr && returned->outcome == Completion::ok &&
+        trace->began >= run_.scenario.measured_from()) {
       Bucket& sums = buckets_[Histogram::bucket_around(seen.at - trace->began).first];
       ++sums.count;
       ++successes_;

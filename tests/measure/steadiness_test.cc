@@ -35,6 +35,14 @@ TEST_CASE("a busier queue needs longer runs to settle, and an overloaded one nev
   CHECK(of_queue(1.05, 100'000).level() == Steadiness::Level::drifting);
 }
 
+TEST_CASE("calm runs have not settled if only some of them have collapsed") {
+  Steadiness calm = of_queue(0.5, 1'000);
+  calm.collapsed_runs = 1;
+  CHECK_FALSE(calm.is_settled());
+  calm.collapsed_runs = calm.runs;
+  CHECK(calm.is_settled());
+}
+
 TEST_CASE("the requests of a busy queue count as few independent ones") {
   // Daley (1968): at a load of 0.9, the mean of n requests varies as that of n / 360 would.
   const std::uint64_t independent = of_queue(0.9, 100'000).independent_of(1'000'000);

@@ -245,3 +245,12 @@ def test_a_steady_system_gets_an_interval(folder, config, faults):
     row, = answer(f"sweep s.json --profile none --vary {RATE}=54/s --metrics mean --seeds 1..10 "
                   "--out out")["values"]
     assert row["mean_ns"]["high"]
+
+
+def test_the_latencies_of_a_run_leave_out_its_warm_up(folder):
+    save(folder, served_in("5ms"), workload={**QUEUE["workload"], "measure_from": "3s"},
+         faults=[{"at": "500ms", "for": "900ms", "pause": 1}])
+    parts = answer("run s.json --out out")["slowest"]["parts"]
+    assert 5e6 < sum(part["mean_ns"] for part in parts) < 50e6
+    told = ballast("run", "s.json", "--out", "out", "--until", "2s").stdout
+    assert "% failed" not in told
