@@ -6,10 +6,11 @@
 // the moment at which the timer rang.
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
-enum { trap_flag = 0x100, longest_loop = 1000 };
+enum { trap_flag = 0x100, longest_loop = 1000, least_patience = 2, most_patience = 64 };
 static const Nanoseconds first_pause = 1000, longest_pause = 16000000, longest_spin = 1000000000;
 
 static long quiet_ticks;  // since the last system call
+static long patience = least_patience;  // A search waits for so many quiet ticks.
 static long ticked_thread;  // its id
 static Nanoseconds first_tick_of_thread;  // in real CPU time
 static struct {
@@ -113,6 +114,7 @@ static uint64_t digest_of(const mcontext_t* machine) {
 static void pause_spin(ucontext_t* context) {
   stop_following(context);
   quiet_ticks = 0;
+  patience = least_patience;
   if (current->spun > longest_spin) return report_spin(context);
   current->pause = current->pause == 0 ? first_pause : 2 * current->pause;
   if (current->pause > longest_pause) current->pause = longest_pause;
@@ -158,7 +160,8 @@ Nanoseconds cpu_time_since_switch(void) {
   return current->id == ticked_thread ? cpu_time() - first_tick_of_thread : 0;
 }
 
-// A long computation is followed ever more rarely.
+// A search costs as much as several ticks. So a long computation is followed ever more rarely, and
+// so is a process whose searches find nothing.
 void on_tick(int signal, siginfo_t* info, ucontext_t* context) {
   if (current->id != ticked_thread) first_tick_of_thread = cpu_time();
   ticked_thread = current->id;
@@ -168,6 +171,8 @@ void on_tick(int signal, siginfo_t* info, ucontext_t* context) {
     return;
   }
   ++quiet_ticks;
-  const bool is_due = quiet_ticks > 1 && (quiet_ticks & (quiet_ticks - 1)) == 0;
-  if (is_due && !trace.is_on) follow_thread(context);
+  const bool is_due = quiet_ticks >= patience && (quiet_ticks & (quiet_ticks - 1)) == 0;
+  if (!is_due || trace.is_on) return;
+  if (patience < most_patience) patience *= 2;
+  follow_thread(context);
 }
