@@ -62,7 +62,8 @@ enum {
   control_spinning = -6,
   control_usage = -7,     // The program asks how full its disk is. The answer has `used`.
   control_no_space = -8,  // The machine's own disk is full. The program gets no answer.
-  control_written = -9,   // The file with the inode `number` has `size` new bytes from `at` on.
+  // The file with the inode `number` has `size` new bytes from `at` on. A deferred call has them.
+  control_written = -9,
   control_mapped = -10,   // The file with the inode `number` can now change through memory.
   control_named = -11,    // The first path is new, and the second is gone. One may be empty.
   control_copied = -12,   // The path is now a private copy of the machine's file.
@@ -70,7 +71,8 @@ enum {
   control_chmod = -14,    // The file with the inode `number` now has the mode `size`.
   control_utime = -15,    // The file with the inode `number` now has the modification time `at`.
   // Only the host of a server sends the next four.
-  control_opened = -16,    // The node has opened its own file with this path.
+  // The node has opened its own file with this path and the inode `number`, or has missed it.
+  control_opened = -16,
   control_executed = -17,  // A process runs the machine's file with this real path.
   // The node asks whether it may see a file of the machine, and gives its path and its real path.
   control_look = -18,
@@ -84,7 +86,8 @@ enum {
   // These two follow an inspection_signal, and get no answer.
   control_thread = -26,  // The thread `text` has the registers that follow, as a gregset_t.
   // The process with the id `number` is done. `size` is 1 if it runs Go. Its arguments follow.
-  control_inspected = -27
+  control_inspected = -27,
+  control_flush = -28  // This only carries the deferred calls.
 };
 
 // The simulator sends this signal to a process of a node while all of them wait. With the value 0,
@@ -142,13 +145,17 @@ enum { max_sockets = 8192, max_transfer = 65536 };
 // A packet has room for an address and a control message beside the data.
 enum { max_attachment = max_transfer + 256 };
 
-// A question costs two context switches. So the host defers a call on a socket if it knows the
-// result, and sends the call along with its next question. The bytes of a send follow their call.
+// A question costs two context switches. So the host defers a call if it knows the result, and
+// sends the call along with its next question. The members are those of a ControlQuestion.
 struct DeferredCall {
-  long long what;  // This is socket_send, socket_receive or socket_set_option.
+  // This is socket_send, socket_receive, socket_set_option, control_written, control_resized,
+  // control_opened or control_read_real.
+  long long what;
   long long number;
   long long size;
   long long at;
+  long long wall;
+  long long byte_count;  // So many bytes follow the call: its data, or its path.
 };
 enum { max_deferred_bytes = 32768 };
 
@@ -191,6 +198,9 @@ struct ControlAnswer {
   long long address_size, control_size;
   // These answer control_stat, whose `result` is the number of the file, or 0; see FileAttributes.
   long long mode, modified, changed;
+  // Such answers hold while this stays the same. Only control_written and control_resized change
+  // them in silence: each sets both times of its file to its `wall`.
+  long long attribute_edition;
   // This many SocketReadiness follow each answer, in the order of the sockets' numbers.
   long long socket_count;
   // The answer to a wait or a send may end with all the unread bytes of one socket, so that the

@@ -340,6 +340,7 @@ void FileCache::rename_paths(const std::string& old_folder, const std::string& n
 
 void FileCache::note_name(const std::string& added, const std::string& removed,
                           std::uint32_t mode) {
+  ++attribute_edition_;
   FileChange change{.kind = FileChange::Kind::name,
                     .path = for_people(added.empty() ? removed : added),
                     .made = now_,
@@ -394,16 +395,19 @@ std::vector<FileAttributes> FileCache::attributes() const {
   return all;
 }
 
-void FileCache::touch(std::int64_t inode) { note_modification_time(inode, wall_); }
+void FileCache::touch(std::int64_t inode) {
+  if (FileAttributes* attributes = attributes_of(inode))
+    attributes->modified = attributes->changed = wall_;
+}
 
 void FileCache::note_modification_time(std::int64_t inode, std::int64_t nanoseconds) {
-  if (FileAttributes* attributes = attributes_of(inode)) {
-    attributes->modified = nanoseconds;
-    attributes->changed = wall_;
-  }
+  ++attribute_edition_;
+  touch(inode);
+  if (FileAttributes* attributes = attributes_of(inode)) attributes->modified = nanoseconds;
 }
 
 void FileCache::note_mode(std::int64_t inode, std::uint32_t mode) {
+  ++attribute_edition_;
   if (FileAttributes* attributes = attributes_of(inode)) {
     attributes->mode = (attributes->mode & S_IFMT) | mode;
     attributes->changed = wall_;
@@ -411,15 +415,14 @@ void FileCache::note_mode(std::int64_t inode, std::uint32_t mode) {
 }
 
 void FileCache::note_socket(std::int64_t inode) {
+  ++attribute_edition_;
   if (FileAttributes* attributes = attributes_of(inode))
     attributes->mode = S_IFSOCK | (attributes->mode & ALLPERMS);
 }
 
-void FileCache::note_opening(const std::string& path) {
+void FileCache::note_opening(const std::string& path, std::int64_t inode) {
   opened_paths_.push_back(for_people(path));
-  if (unopened_.empty() || access((folder_ + path).c_str(), F_OK) != 0) return;
-  if (const auto first = unopened_.extract(number_of(inode_at(folder_ + path))))
-    opened_.push_back(first.mapped());
+  if (const auto first = unopened_.extract(number_of(inode))) opened_.push_back(first.mapped());
 }
 
 void FileCache::cache(FileChange change) {
@@ -444,15 +447,17 @@ void FileCache::cache_write(std::uint64_t number, std::uint64_t at, std::string_
   }
 }
 
-void FileCache::note_write(std::int64_t inode, std::uint64_t at, std::uint64_t size) {
+void FileCache::note_write(std::int64_t inode, std::uint64_t at, std::uint64_t size,
+                           std::string_view bytes) {
   touch(inode);
   const std::uint64_t number = number_of(inode);
   if (number == 0 || at > disk_size || size > disk_size) return;
-  const std::string bytes = read_bytes(files_[number].descriptor, at, size);
+  std::string in_file;
+  if (bytes.empty()) bytes = in_file = read_bytes(files_[number].descriptor, at, size);
   cache_write(number, at, bytes);
   if (!mapped_.contains(number)) return;
   mapped_[number].resize(files_[number].size);
-  if (!bytes.empty()) mapped_[number].replace(at, size, bytes);
+  if (!bytes.empty()) mapped_[number].replace(at, bytes.size(), bytes);
 }
 
 void FileCache::note_size(std::int64_t inode, std::uint64_t size) {
@@ -479,7 +484,7 @@ void FileCache::compare_mapping(std::uint64_t number) {
     if (old.compare(at, page_size, page) != 0) cache_write(number, at, page);
   }
   now_ = now;
-  if (content != old) touch(files_[number].inode);
+  if (content != old) note_modification_time(files_[number].inode, wall_);
   old = std::move(content);
 }
 

@@ -56,8 +56,9 @@ class FileCache {
   void set_time(Time now);
   // The same for FileAttributes.
   void set_wall_time(std::int64_t nanoseconds) { wall_ = nanoseconds; }
-  // See control.h. A mode applies if the file is new.
-  void note_write(std::int64_t inode, std::uint64_t at, std::uint64_t size);
+  // See control.h. A mode applies if the file is new. Without `bytes`, the file still has them.
+  void note_write(std::int64_t inode, std::uint64_t at, std::uint64_t size,
+                  std::string_view bytes = {});
   void note_size(std::int64_t inode, std::uint64_t size);
   void note_mapping(std::int64_t inode);
   void note_name(const std::string& added, const std::string& removed, std::uint32_t mode);
@@ -65,10 +66,12 @@ class FileCache {
   void note_mode(std::int64_t inode, std::uint32_t mode);
   void note_socket(std::int64_t inode);
   void note_modification_time(std::int64_t inode, std::int64_t nanoseconds);
-  void note_opening(const std::string& path);
+  void note_opening(const std::string& path, std::int64_t inode);
 
   // Null for a folder of the machine. A file that is open keeps its attributes without a name.
   FileAttributes* attributes_of(std::int64_t inode);
+  // See ControlAnswer::attribute_edition.
+  std::int64_t attribute_edition() const { return attribute_edition_; }
   // Those of all files that have had a name, because a power loss may undo a removal.
   std::vector<FileAttributes> attributes() const;
   // The keys of the scenario's files that the program has opened for the first time.
@@ -132,6 +135,7 @@ class FileCache {
   std::map<std::string, std::uint64_t> entries_;
   std::int64_t wall_ = 0;
   std::map<std::uint64_t, FileAttributes> attributes_;  // The key is the number of the file.
+  std::int64_t attribute_edition_ = 0;
   // Maps the inode of a removed file to its number, because the file may still be open.
   std::map<std::int64_t, std::uint64_t> unlinked_;
   // Maps the number of each installed file that nobody has opened to its key in the scenario.

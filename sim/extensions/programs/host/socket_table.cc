@@ -98,18 +98,6 @@ std::string SocketTable::serve(const ControlQuestion& question, std::string_view
   return out.address + out.control + out.bytes;
 }
 
-void SocketTable::serve_deferred(std::string_view calls) {
-  for (DeferredCall call{}; calls.size() >= sizeof call;) {
-    std::memcpy(&call, calls.data(), sizeof call);
-    calls.remove_prefix(sizeof call);
-    const std::string_view bytes =
-        calls.substr(0, call.what == socket_send ? static_cast<std::size_t>(call.size) : 0);
-    calls.remove_prefix(bytes.size());
-    ControlAnswer unheard{};
-    serve({call.what, call.number, call.size, call.at, {}, {}, {}}, bytes, unheard);
-  }
-}
-
 // After reading a preview, the host marks the socket as not readable. So there is no preview if
 // more bytes or the end of the stream would follow, or if the read would open the window of a peer.
 std::string SocketTable::take_preview(ControlAnswer& answer) {

@@ -25,8 +25,6 @@ class SocketTable {
 
   // Serves a call, whose `bytes` have followed the question. Returns those for the answer.
   std::string serve(const ControlQuestion& question, std::string_view bytes, ControlAnswer& answer);
-  // Serves a series of DeferredCall.
-  void serve_deferred(std::string_view calls);
   // Returns the bytes for the answer to a wait or a send, and sets its members `preview_*`.
   std::string take_preview(ControlAnswer& answer);
   // Returns whether the program can notice the input.

@@ -199,6 +199,7 @@ bool Stepper::set_stall(ThreadStall stall) {
 void Stepper::answer(std::string_view bytes) {
   const std::span<const SocketReadiness> readiness = sockets_.readiness();
   now_.socket_count = std::ssize(readiness);
+  now_.attribute_edition = files_.attribute_edition();
   iovec parts[] = {{&now_, sizeof now_},
                    {const_cast<SocketReadiness*>(readiness.data()), readiness.size_bytes()},
                    {const_cast<char*>(bytes.data()), bytes.size()}};
@@ -220,15 +221,34 @@ ControlQuestion Stepper::next_question() {
   const iovec parts[] = {{&question, sizeof question}, {buffer_.data(), buffer_.size()}};
   const auto size =
       static_cast<std::size_t>(std::max<ssize_t>(readv(control_.get(), parts, 2), sizeof question));
-  attached_ = {buffer_.data(), size - sizeof question};
+  const std::string_view rest{buffer_.data(), size - sizeof question};
   const std::string_view deferred =
-      attached_.substr(0, static_cast<std::size_t>(question.deferred_bytes));
-  attached_.remove_prefix(deferred.size());
-  if (now_.host_name[0] != 0) sockets_.serve_deferred(deferred);
-  // How many files a program looks at, such as libraries, differs between machines.
-  if (question.what != control_look && question.what != control_read_real)
-    count(work_of::system_call);
+      rest.substr(0, static_cast<std::size_t>(question.deferred_bytes));
+  serve_deferred(deferred);
+  attached_ = rest.substr(deferred.size());
+  count_call(question.what);
   return question;
+}
+
+// How many files a program looks at, such as libraries, differs between machines.
+void Stepper::count_call(long long what) const {
+  if (what != control_look && what != control_read_real && what != control_flush)
+    count(work_of::system_call);
+}
+
+void Stepper::serve_deferred(std::string_view calls) {
+  for (DeferredCall call{}; calls.size() >= sizeof call;) {
+    std::memcpy(&call, calls.data(), sizeof call);
+    attached_ = calls.substr(sizeof call, static_cast<std::size_t>(call.byte_count));
+    calls.remove_prefix(sizeof call + attached_.size());
+    const ControlQuestion question{call.what, call.number, call.size, call.at, call.wall, {}, {}};
+    if (call.what > socket_open) {
+      count_call(call.what);
+      serve_files(question);
+    } else if (ControlAnswer unheard{}; now_.host_name[0] != 0) {
+      sockets_.serve(question, attached_, unheard);
+    }
+  }
 }
 
 void Stepper::serve_stat(std::int64_t inode) {
@@ -266,7 +286,8 @@ void Stepper::serve_files(const ControlQuestion& question) {
       if (files_.sync(question.number, path)) now_.ticket = ++last_ticket_;
       return;
     case control_written:
-      return files_.note_write(question.number, static_cast<std::uint64_t>(question.at), size);
+      return files_.note_write(question.number, static_cast<std::uint64_t>(question.at), size,
+                               attached_);
     case control_resized:
       return files_.note_size(question.number, size);
     case control_mapped:
@@ -285,7 +306,7 @@ void Stepper::serve_files(const ControlQuestion& question) {
     case control_utime:
       return files_.note_modification_time(question.number, question.at);
     case control_opened:
-      return files_.note_opening(path);
+      return files_.note_opening(path, question.number);
     case control_executed:
       return real_files_.note_execution(path);
     case control_read_real:

@@ -72,7 +72,9 @@ class Stepper {
   void count_lines(std::string_view lines);
   void answer(std::string_view bytes = {});
   void count(std::uint64_t work) const;
+  void count_call(long long what) const;
   ControlQuestion next_question();
+  void serve_deferred(std::string_view calls);
   void await_wait();
   void serve_files(const ControlQuestion& question);
   void add_command_output(std::int64_t stream);
@@ -103,7 +105,7 @@ class Stepper {
   long long counted_since_ = 0;
   long long logged_at_ = 0;
   std::string buffer_ = std::string(std::size_t{max_deferred_bytes} + max_attachment, '\0');
-  std::string_view attached_;  // These bytes came with the last question.
+  std::string_view attached_;  // These bytes came with the present question or call.
   std::string directory_;      // The host runs in this real folder.
   std::vector<std::string> read_files_;
   std::set<std::string> unknown_calls_;

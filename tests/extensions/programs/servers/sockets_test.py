@@ -133,7 +133,8 @@ for each in kept: each.connect_ex(('n1', 80))"""
 numbers = [0, 1, 2, 3, -1, 80, 70000, 2**31, 2**62, -2**63, 0x0a000002 << 16 | 80, 0x60004]
 for _ in range(100):
     question = random.randrange(-116, -99), *random.choices(numbers, k=3)
-    deferred = struct.pack('4q', random.randrange(-116, -99), *random.choices(numbers, k=3))
+    call = random.choice([random.randrange(-116, -99), -5, -9, -16, -23])
+    deferred = struct.pack('6q', call, *random.choices(numbers, k=5))
     packet = struct.pack('4q8xq104x', *question, random.choice(numbers)) + deferred
     os.write(100, packet + b'x' * random.randrange(3))
     own.getsockname()"""

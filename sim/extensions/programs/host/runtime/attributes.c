@@ -24,16 +24,43 @@ static long number_of(const struct stat* status) {
   return known[place].number;
 }
 
+// Returns null unless the simulator's last answer about this file still holds.
+static KnownAttributes* known_attributes(long inode) {
+  if (shared.attribute_edition != simulator.attribute_edition) {
+    shared.attribute_edition = simulator.attribute_edition;
+    shared.attribute_count = 0;
+  }
+  for (size_t i = 0; i < least_of(shared.attribute_count, COUNT(shared.attributes)); ++i) {
+    if (shared.attributes[i].inode == inode) return &shared.attributes[i];
+  }
+  return NULL;
+}
+
+static const KnownAttributes* attributes_of(long inode) {
+  KnownAttributes* known = known_attributes(inode);
+  if (known != NULL) return known;
+  ask_about((struct ControlQuestion){.what = control_stat, .number = inode}, "", "");
+  known = &shared.attributes[shared.attribute_count++ % COUNT(shared.attributes)];
+  *known = (KnownAttributes){inode, simulator.result, simulator.mode, simulator.modified,
+                             simulator.changed};
+  return known;
+}
+
+void touch_attributes(long inode, Nanoseconds wall) {
+  KnownAttributes* const known = known_attributes(inode);
+  if (known != NULL) known->modified = known->changed = wall;
+}
+
 // Returns false for a private folder that is only the frame of the node's files in a real one.
 static bool take_own_attributes(struct stat* status, long inode) {
   enum { first_own_inode = 1 << 24 };  // This lies above the counts of number_of().
-  ask_about((struct ControlQuestion){.what = control_stat, .number = inode}, "", "");
-  if (simulator.result == 0 || S_ISDIR(simulator.mode) != S_ISDIR(status->st_mode)) return false;
-  status->st_ino = first_own_inode + simulator.result;
+  const KnownAttributes* const own = attributes_of(inode);
+  if (own->file == 0 || S_ISDIR(own->mode) != S_ISDIR(status->st_mode)) return false;
+  status->st_ino = first_own_inode + own->file;
   status->st_dev = 1;
-  status->st_mode = simulator.mode;
-  status->st_atim = status->st_mtim = timespec_of(simulator.modified);
-  status->st_ctim = timespec_of(simulator.changed);
+  status->st_mode = own->mode;
+  status->st_atim = status->st_mtim = timespec_of(own->modified);
+  status->st_ctim = timespec_of(own->changed);
   return true;
 }
 
@@ -155,7 +182,7 @@ long do_chown(const char* name) { return do_access(name, F_OK); }
 
 // Each call takes the time of the last access, which is not kept, and then the modification time.
 long do_utimensat(int directory_descriptor, const char* name, const struct timespec* times) {
-  struct ControlQuestion change = {.what = control_utime, .at = now + CLOCK_PAGE->wall_offset};
+  struct ControlQuestion change = {.what = control_utime, .at = wall_time()};
   if (times != NULL && times[1].tv_nsec == UTIME_OMIT)
     return name == NULL ? 0 : do_faccessat(directory_descriptor, name, F_OK);
   if (times != NULL && times[1].tv_nsec != UTIME_NOW) change.at = span_of(&times[1]);

@@ -20,20 +20,23 @@ static void note_new(const Path* path, int mode) {
   if (!is_copy) notify_of_path(path, IN_CREATE);
 }
 
-void note_opening(const Path* path) {
+static void note_use(const Path* path, long inode) {
   if (simulator.is_confined)
-    ask_about((struct ControlQuestion){.what = control_opened}, path->guest.chars, "");
+    defer_about((struct ControlQuestion){.what = control_opened, .number = inode},
+                path->guest.chars);
 }
 
+void note_opening(const Path* path) { note_use(path, own_inode(path)); }
+
 long note_if_missing(const Path* path, long result) {
-  if (result == -ENOENT) note_opening(path);
+  if (result == -ENOENT) note_use(path, 0);
   return result;
 }
 
 void note_reading(const char* real_path) {
   // The host's own files lie in /proc. The loader's index changes with any installed library.
   if (!starts_with(real_path, "/proc/") && compare(real_path, "/etc/ld.so.cache") != 0)
-    ask_about((struct ControlQuestion){.what = control_read_real}, real_path, "");
+    defer_about((struct ControlQuestion){.what = control_read_real}, real_path);
 }
 
 long refuse_special_file(void) {
@@ -147,15 +150,20 @@ long inode_of(int descriptor) {
   return descriptor >= 0 && descriptor < descriptor_count ? descriptors[descriptor].inode : 0;
 }
 
-void note_change(int descriptor, struct ControlQuestion change) {
+// Bytes that do not fit among the deferred calls are still in the file when the simulator is asked.
+void note_change(int descriptor, struct DeferredCall change, const struct iovec* parts, int count) {
   if (!is_private_file(descriptor)) return;
   change.number = inode_of(descriptor);
-  ask_about(change, "", "");
-  if (change.what != control_socket_file) notify_of_file(descriptor, IN_MODIFY);
+  change.wall = wall_time();
+  touch_attributes(change.number, change.wall);
+  if (!defer(change, parts, count))
+    ask((struct ControlQuestion){change.what, change.number, change.size, .at = change.at,
+                                 .wall = change.wall});
+  notify_of_file(descriptor, IN_MODIFY);
 }
 
 static void note_size(int descriptor, long size) {
-  note_change(descriptor, (struct ControlQuestion){.what = control_resized, .size = size});
+  note_change(descriptor, (struct DeferredCall){.what = control_resized, .size = size}, NULL, 0);
 }
 
 static long open_own(const Path* path, int flags, int mode) {
@@ -176,8 +184,8 @@ static long open_own(const Path* path, int flags, int mode) {
             &private_file);
   if (is_new && own_type(path) != 0) note_new(path, mode);
   if (file < 0) return file;
-  if (!is_new && (flags & O_ACCMODE) != O_WRONLY) note_opening(path);
   descriptors[file].inode = own_inode(path);
+  if (!is_new && (flags & O_ACCMODE) != O_WRONLY) note_use(path, descriptors[file].inode);
   descriptors[file].syncs = (flags & O_DSYNC) != 0;
   notify_of_file((int)file, IN_OPEN);
   if (!is_new && (flags & O_TRUNC)) note_size((int)file, 0);

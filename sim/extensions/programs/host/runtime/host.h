@@ -68,7 +68,9 @@ void ask_about(struct ControlQuestion question, const char* path, const char* se
 const char* ask_with(struct ControlQuestion question, struct iovec first, struct iovec second);
 const char* bytes_of_answer(void);
 // Keeps a call for the next question. Returns false if there is no room for it.
-bool defer(struct DeferredCall call, struct iovec bytes);
+bool defer(struct DeferredCall call, const struct iovec* parts, int count);
+// The same for a question about a file that needs no answer. Without room, this asks it at once.
+void defer_about(struct ControlQuestion question, const char* path);
 void flush_deferred_calls(void);
 void tell(long long what, long long number, const char* text);
 // Tells the simulator that a call fails only because the host lacks this feature. Returns -error.
@@ -182,6 +184,13 @@ typedef struct {
 // A node's first process is a child of this one, which adopts orphans too. It never runs.
 enum { init_id = 1 };
 
+// An answer to control_stat.
+typedef struct {
+  long inode;
+  long long file, mode;
+  Nanoseconds modified, changed;
+} KnownAttributes;
+
 // The memory that all processes of a server have in common. The simulator has no access to it.
 typedef struct __attribute__((aligned(page_size))) {
   // The rest of the simulator's last answer.
@@ -191,6 +200,12 @@ typedef struct __attribute__((aligned(page_size))) {
   size_t deferred_size;
   int holders[4 * max_sockets];  // See Descriptor::holders. A free slot has 0.
   int own_sdk_streams;           // This counts the streams that sdk.c has handed out.
+  uint64_t looks[1 << 14];       // See may_see().
+  // The latest answers of this edition. They are replaced in turn, because the number of questions
+  // must not depend on real inodes.
+  KnownAttributes attributes[64];
+  long long attribute_edition;
+  unsigned attribute_count;
 } Shared;
 extern Shared shared;
 extern bool has_made_call;  // since this process got its turn
@@ -232,6 +247,7 @@ long kill_session(int session);
 static const Nanoseconds never = INT64_MAX;
 static const Nanoseconds millisecond = 1000000;
 #define now (CLOCK_PAGE->monotonic)
+static inline Nanoseconds wall_time(void) { return now + CLOCK_PAGE->wall_offset; }
 
 // A null pointer means never.
 Nanoseconds span_of(const struct timespec* span);
@@ -527,8 +543,8 @@ void note_opening(const Path* path);
 long note_if_missing(const Path* path, long result);
 // Tells the simulator that the guest uses one of the machine's files.
 void note_reading(const char* real_path);
-// Tells the simulator of a change, if the file is private.
-void note_change(int descriptor, struct ControlQuestion change);
+// Tells the simulator of a new size or, with their parts, of written bytes, if the file is private.
+void note_change(int descriptor, struct DeferredCall change, const struct iovec* parts, int count);
 // Starts the sync of a private file or of a folder, and returns its ticket. The ticket 0 needs no
 // waiting.
 long long begin_sync_on_disk(int descriptor);
@@ -564,6 +580,8 @@ long open_process_file(const Path* path, int flags);
 
 // The mode that a new file gets if the guest asks for this one.
 int without_umask(int mode);
+// The content of the private file with this inode has changed at this time of the wall clock.
+void touch_attributes(long inode, Nanoseconds wall);
 // Like stat() or, with AT_SYMLINK_NOFOLLOW, like lstat().
 long stat_path(const Path* path, struct stat* status, int flags);
 

@@ -32,7 +32,7 @@ void ask(struct ControlQuestion question) {
 }
 
 void ask_about(struct ControlQuestion question, const char* path, const char* second_path) {
-  question.wall = now + CLOCK_PAGE->wall_offset;
+  question.wall = wall_time();
   ask_with(question, (struct iovec){(char*)path, length_of(path) + 1},
            (struct iovec){(char*)second_path, length_of(second_path) + 1});
 }
@@ -48,7 +48,7 @@ const char* ask_with(struct ControlQuestion question, struct iovec first, struct
   if (is_dumping) {
     answer_during_dump(question);
   } else if (KERNEL(writev, control_descriptor, parts, COUNT(parts)) < 0 ||
-      KERNEL(readv, control_descriptor, answer, COUNT(answer)) < (long)sizeof simulator) {
+             KERNEL(readv, control_descriptor, answer, COUNT(answer)) < (long)sizeof simulator) {
     KERNEL(exit_group, 0);  // the simulator is gone
   }
   return bytes_of_answer();
@@ -58,18 +58,25 @@ const char* bytes_of_answer(void) {
   return (const char*)(shared.readiness + simulator.socket_count);
 }
 
-bool defer(struct DeferredCall call, struct iovec bytes) {
-  if (shared.deferred_size + sizeof call + bytes.iov_len > sizeof shared.deferred) return false;
-  char* const end = shared.deferred + shared.deferred_size;
+bool defer(struct DeferredCall call, const struct iovec* parts, int count) {
+  call.byte_count = total_of(parts, count);
+  if (shared.deferred_size + sizeof call + call.byte_count > sizeof shared.deferred) return false;
+  char* end = shared.deferred + shared.deferred_size;
   memcpy(end, &call, sizeof call);
-  memcpy(end + sizeof call, bytes.iov_base, bytes.iov_len);
-  shared.deferred_size += sizeof call + bytes.iov_len;
+  end += sizeof call;
+  for (int i = 0; i < count; end += parts[i++].iov_len)
+    memcpy(end, parts[i].iov_base, parts[i].iov_len);
+  shared.deferred_size = end - shared.deferred;
   return true;
 }
 
-// Any question would carry the calls, and this one changes nothing.
+void defer_about(struct ControlQuestion question, const char* path) {
+  const struct DeferredCall call = {question.what, question.number, .wall = wall_time()};
+  if (!defer(call, &(struct iovec){(char*)path, length_of(path)}, 1)) ask_about(question, path, "");
+}
+
 void flush_deferred_calls(void) {
-  if (shared.deferred_size > 0) ask((struct ControlQuestion){.what = control_usage});
+  if (shared.deferred_size > 0) ask((struct ControlQuestion){.what = control_flush});
 }
 
 void tell(long long what, long long number, const char* text) {

@@ -69,6 +69,14 @@ static bool find_in_project(Path* path) {
   return false;
 }
 
+static uint64_t with_text(uint64_t digest, const Text* text) {
+  for (size_t i = 0; i <= text->size; ++i)
+    digest = (digest ^ (uint8_t)text->chars[i]) * 0x100000001b3;
+  return next_random(&digest);
+}
+
+// The simulator's answer for a path never changes. So an entry of Shared::looks keeps it beside a
+// digest of the path. A hidden file is asked about once for each Look, which may earn a warning.
 static bool may_see(const Path* path, enum Look why) {
   const char* const name = path->guest.chars;
   // The host itself has chosen the devices and the files of /proc that are left.
@@ -76,9 +84,16 @@ static bool may_see(const Path* path, enum Look why) {
       lies_in(name, BALLAST_PYTHON_DIRECTORY) || lies_in(name, BALLAST_SDK_DIRECTORY) ||
       compare(name, sdk_library) == 0)
     return true;
+  enum { is_visible = 1 << (look_behind_own + 1), flag_bits = look_behind_own + 2 };
+  const uint64_t digest = with_text(with_text(0, &path->guest), &path->shared) >> flag_bits;
+  uint64_t* const entry = &shared.looks[digest % COUNT(shared.looks)];
+  const uint64_t known = *entry >> flag_bits == digest ? *entry : digest << flag_bits;
+  if (known & is_visible) return true;
   if (shared_type(path) == 0) return false;
   if (own_type(path) != 0) why = look_behind_own;
+  if (known & 1 << why) return false;
   ask_about((struct ControlQuestion){.what = control_look, .size = why}, name, path->shared.chars);
+  *entry = known | (simulator.result != 0 ? is_visible : 1 << why);
   return simulator.result != 0;
 }
 

@@ -33,7 +33,8 @@ static bool knows_result(int number, long what) {
 static const char* exchange(int number, long what, long size, long at) {
   has_changed = has_made_call = true;
   const struct iovec sent = {outgoing, what == socket_send ? size : 0};
-  if (knows_result(number, what) && defer((struct DeferredCall){what, number, size, at}, sent)) {
+  const struct DeferredCall call = {.what = what, .number = number, .size = size, .at = at};
+  if (knows_result(number, what) && defer(call, &sent, 1)) {
     if (what == socket_receive) return read_preview(number, size, at != 0);
     simulator.result = sent.iov_len;
     return NULL;
@@ -168,7 +169,8 @@ long do_bind(int descriptor, const struct sockaddr* address, socklen_t size) {
   if (path.size > 0) {
     const int file = (int)do_open(path.chars, O_WRONLY | O_CREAT | O_EXCL, 0777);
     if (file < 0) return file == -EEXIST ? -EADDRINUSE : file;
-    note_change(file, (struct ControlQuestion){.what = control_socket_file});
+    ask_about((struct ControlQuestion){.what = control_socket_file, .number = inode_of(file)}, "",
+              "");
     do_close(file);
   }
   const long error = ask_with_address(descriptor, socket_bind, address, size, 0, 0);

@@ -47,8 +47,7 @@ long write_private_file(int descriptor, const struct iovec* parts, int count, lo
   const long written = moves_position ? KERNEL(writev, descriptor, parts, count)
                                       : KERNEL(pwritev, descriptor, parts, count, offset);
   on_real_disk(written >= 0 && written < size ? -ENOSPC : written);
-  if (written > 0)
-    note_change(descriptor,
-                (struct ControlQuestion){.what = control_written, .size = written, .at = offset});
+  const struct DeferredCall change = {.what = control_written, .size = written, .at = offset};
+  if (written > 0) note_change(descriptor, change, parts, count);
   return written;
 }
