@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "sim/extensions/programs/child.h"
+#include "sim/extensions/programs/host/disk.h"
 #include "sim/extensions/programs/host/socket_traffic.h"
 #include "sim/extensions/programs/sdk/output.h"
 
@@ -19,7 +20,7 @@ class Channel {
   virtual ~Channel() = default;
   // Sends an event and returns the answer, which lasts until the next call. Neither has a newline.
   // The first event is `hello`. A channel to the host also takes `crash` as the last event of an
-  // incarnation, and answers with the cache of files. Throws ProgramError, after which only log(),
+  // incarnation; see `disk`. Throws ProgramError, after which only log(),
   // take_read_files() and take_sdk_messages() may be called.
   virtual std::string_view ask(std::string_view event) = 0;
   // A program with sockets gets the content of each event `socket` before that event, and may have
@@ -50,6 +51,9 @@ class Channel {
   // Throws ProgramError if the program cannot run at all, for a channel that answers `hello`
   // itself.
   virtual void probe() {}
+
+  // A hosted program finds these files at `boot`, and leaves its cache here at `crash`.
+  NodeDisk disk;
 };
 
 // Throws ProgramError.

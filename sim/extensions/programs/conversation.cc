@@ -57,6 +57,7 @@ Conversation::Conversation(const Conversation& other)
     : program_(other.program_),
       listener_(nullptr),
       check_determinism_(other.check_determinism_),
+      disk_(other.disk_),
       transcript_(other.transcript_),
       socket_traffic_(other.socket_traffic_),
       bytes_of_incarnation_(other.bytes_of_incarnation_),
@@ -148,6 +149,7 @@ std::unique_ptr<Channel> Conversation::caught_up(std::unique_ptr<Channel> channe
   if (is_too_long())
     throw ProgramError{{"too_long_to_copy",
                         "an incarnation of over 64 MiB of events and answers cannot be copied"}};
+  if (disk_) channel->disk = *disk_;
   for (std::string_view rest = transcript_; !rest.empty();) {
     throw_if_cancelled();
     const auto traffic = socket_traffic_.find(transcript_.size() - rest.size());
@@ -169,8 +171,10 @@ void Conversation::expect_silence() const {
 }
 
 void Conversation::end() {
+  if (channel_) channel_->disk = {};
   if (channel_) program_.give_back(std::move(channel_));
   twin_.reset();
+  disk_.reset();
   transcript_.clear();
   socket_traffic_.clear();
   bytes_of_incarnation_ = 0;

@@ -27,6 +27,8 @@ class Conversation {
 
   // Returns the answer, which lasts until the next call. Throws ProgramError.
   std::string_view ask(NodeId node, std::string_view event, std::optional<SocketInput> input = {});
+  // Gives the incarnation its files, before its first event.
+  void mount(NodeDisk disk) { disk_ = std::make_shared<const NodeDisk>(std::move(disk)); }
   // Returns the orders that belong to the last answer.
   SocketOrders take_socket_orders() { return std::exchange(orders_, {}); }
   // Returns the SDK messages that came with the last answer, or before the last error.
@@ -68,7 +70,8 @@ class Conversation {
   const Program& program_;
   Listener* listener_;
   bool check_determinism_;
-  std::string transcript_;  // events and answers, a line for each
+  std::shared_ptr<const NodeDisk> disk_;  // Only a hosted program has one.
+  std::string transcript_;                // events and answers, a line for each
   // The key is the offset of an event in transcript_. Most programs have no such traffic.
   std::map<std::size_t, SocketTraffic> socket_traffic_;
   SocketOrders orders_;

@@ -1,5 +1,6 @@
 #include "sim/extensions/programs/node.h"
 
+#include <ranges>
 #include <vector>
 
 #include "sim/extensions/programs/answer.h"
@@ -8,6 +9,7 @@
 #include "sim/extensions/programs/host/file_change.h"
 #include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/host/socket_bridge.h"
+#include "sim/extensions/programs/journal.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/sdk/messages.h"
 #include "sim/extensions/programs/servers/site.h"
@@ -21,7 +23,7 @@ void write_item(JsonWriter& w, const Item& item) {
   w.member("type", item.type).key("body").raw(item.body);
 }
 
-void write_records(JsonWriter& w, std::span<const Item> records) {
+void write_records(JsonWriter& w, std::ranges::range auto&& records) {
   w.begin_array();
   for (const Item& record : records) {
     write_item(w.begin_object(), record);
@@ -84,11 +86,12 @@ class ProgramNode final : public Process, private ProgramView {
     for (const NodeId member : context.members) w.value(member.value);
     w.end_array().key("groups").raw(settings_.groups);
     w.member("seed", context.choices->below(std::uint64_t{1} << 53));  // exact in JavaScript
-    write_records(w.key("options").raw(to_json(settings_.options)).key("journal"), journal_);
+    const auto is_for_program = [&](const Item& each) { return !is_file_change(each.type); };
+    write_records(w.key("options").raw(to_json(settings_.options)).key("journal"),
+                  journal_.records() | std::views::filter(is_for_program));
     if (is_hosted_) {
-      write_changes(w.key("machine").begin_object().member("uptime", booted_.ns).key("cache"),
-                    std::exchange(cache_, {}));
-      w.key("attributes").raw(attributes_);
+      conversation_.mount({journal_.fold_all(), std::exchange(cache_, {}), attributes_});
+      w.key("machine").begin_object().member("uptime", booted_.ns);
       if (settings_.site) {
         write_json(w.key("setup"), settings_.site->setup_for_start(context.self, settings_,
                                                                    versions_on_disk_, version_));
@@ -171,8 +174,8 @@ class ProgramNode final : public Process, private ProgramView {
   bool handles_write_errors() const override { return handles_write_errors_; }
   void write_failed(std::uint64_t records, StepContext& context) override {
     JsonWriter w = begin_event("write_error", context);
-    write_records(w.key("records"), std::span(journal_).last(records));
-    journal_.resize(journal_.size() - records);
+    write_records(w.key("records"), std::span(journal_.records()).last(records));
+    journal_.drop_from(journal_.size() - records);
     failed_sync_ = context.monotonic;
     ask(w, context);
   }
@@ -214,12 +217,11 @@ class ProgramNode final : public Process, private ProgramView {
 
   void crash(std::uint64_t durable) override {
     if (!unfinished_sdk_line_.empty()) report_.unfinished_sdk_line = unfinished_sdk_line_;
-    dropped_ = std::min(dropped_, durable);
     const bool is_rollback = !running_as_ && durable < journal_size();
     if (is_rollback) versions_on_disk_ = started_versions_;
-    if (is_rollback && durable == 0) attributes_ = "[]";
+    if (is_rollback && durable == 0) attributes_.clear();
     if (running_as_) keep_cache(durable);
-    while (journal_size() > durable) journal_.pop_back();
+    journal_.drop_from(durable);
     state_ = "{}";
     failed_ = false;
     is_thawing_ = is_stopping_ = has_ended_ = false;
@@ -232,52 +234,44 @@ class ProgramNode final : public Process, private ProgramView {
     const PowerLoss loss = after_power_loss(
         std::exchange(cache_, {}), server() != nullptr ? server()->file_system : FileSystem::posix,
         monotonic, draws);
-    for (const FileChange& change : loss.survivors) journal_.push_back(change.record());
+    for (const FileChange& change : loss.survivors) journal_.records().push_back(change.record());
     report_.file_losses = file_losses();
     report_.file_losses.push_back(loss.undone);
     conversation_.forget_opened_paths();
     return loss.undone.sentence;
   }
-  std::uint64_t journal_size() const override { return dropped_ + journal_.size(); }
-  void drop_before(std::uint64_t record) override {
-    journal_.erase(journal_.begin(),
-                   journal_.begin() + static_cast<std::ptrdiff_t>(record - dropped_));
-    dropped_ = record;
-  }
-  std::uint64_t first_record() const override { return dropped_; }
-  std::uint64_t journal_bytes() const override {
-    Fingerprint content;
-    for (const Item& record : journal_) fold(content, record);
-    return content.words() * 8;
-  }
+  std::uint64_t journal_size() const override { return journal_.size(); }
+  void drop_before(std::uint64_t record) override { journal_.drop_before(record); }
+  std::uint64_t first_record() const override { return journal_.first(); }
+  std::uint64_t journal_bytes() const override { return journal_.bytes(); }
   bool mutate_record(std::uint64_t index, Stream& draws) override {
     const std::uint64_t which = draws.next();
-    if (std::optional<FileChange> change = file_change(journal_[index - dropped_])) {
+    Item record = journal_[index];
+    if (std::optional<FileChange> change = file_change(record)) {
       if (change->bytes.empty()) return false;
       char& byte = change->bytes[scale(which, change->bytes.size())];
       byte = static_cast<char>(byte ^ 1 << draws.below(8));
-      journal_[index - dropped_] = change->record();
-      return true;
+      record = change->record();
+    } else if (!corrupt_body(record.body, Corruptible::Of::record, which, draws.next())) {
+      return false;
     }
-    return corrupt_body(journal_[index - dropped_].body, Corruptible::Of::record, which,
-                        draws.next());
+    journal_.replace(index, std::move(record));
+    return true;
   }
   bool keeps_files() const override { return report_.keeps_files; }
   void damage_file(const FileDamage& damage) override {
     // A second flip of the same bit would undo the first.
     pending_damage_.emplace_back(damage).seed += damage_count_++;
   }
-  std::string_view record_name(std::uint64_t index) const override {
-    return journal_[index - dropped_].type;
-  }
+  std::string_view record_name(std::uint64_t index) const override { return journal_[index].type; }
   std::string_view write_kind(std::uint64_t index) const override {
-    return is_hosted_ ? write_kind_of(journal_[index - dropped_]) : record_name(index);
+    return is_hosted_ ? write_kind_of(journal_[index]) : record_name(index);
   }
   std::string_view written_file(std::uint64_t index) const override {
-    return is_hosted_ ? file_written_by(journal_[index - dropped_]) : "";
+    return is_hosted_ ? file_written_by(journal_[index]) : "";
   }
   void write_record(std::uint64_t index, JsonWriter& w) const override {
-    const Item& record = journal_[index - dropped_];
+    const Item& record = journal_[index];
     if (!is_hosted_ || !is_file_record(record.type)) return write_body(w, record.body);
     Value body = parsed(record.body);
     for (const char* bookkeeping : {"file", "time", "appends"}) take(body, bookkeeping);
@@ -351,17 +345,9 @@ class ProgramNode final : public Process, private ProgramView {
                                                               : nullptr;
   }
 
-  std::vector<FileChange> changes_in_journal(std::uint64_t from, std::uint64_t to) const {
-    std::vector<FileChange> changes;
-    for (const Item& record : std::span(journal_).subspan(from - dropped_, to - from)) {
-      if (auto change = file_change(record)) changes.push_back(std::move(*change));
-    }
-    return changes;
-  }
-
   // Returns the changes whose sync is under way, and then those that no sync has taken.
   std::vector<FileChange> changes_beyond(std::uint64_t durable) const {
-    std::vector<FileChange> changes = changes_in_journal(durable, journal_size());
+    std::vector<FileChange> changes = journal_.changes(durable, journal_size());
     std::ranges::copy(open_files() != nullptr ? open_files()->peek_at_cache() : cache_,
                       std::back_inserter(changes));
     return changes;
@@ -374,13 +360,9 @@ class ProgramNode final : public Process, private ProgramView {
     if (settings_.site)
       setup = settings_.site->setup_for_start(self, settings_, versions_on_disk_, version_);
     setup = completed(std::move(setup), settings_.program->launch());
-    const auto attributes =
-        open != nullptr ? open->attributes()
-                        : member_as<std::vector<FileAttributes>>(
-                              parsed(R"({"attributes":)" + attributes_ + "}"), "attributes");
+    const auto attributes = open != nullptr ? open->attributes() : attributes_;
     const auto copy_as_at_next_start = [&](std::vector<FileChange> cached, const std::string& to) {
-      FileCache files(setup, changes_in_journal(dropped_, disk.durable), std::move(cached),
-                      attributes);
+      FileCache files(setup, {journal_.image(disk.durable), std::move(cached), attributes});
       for (const FileDamage& damage : pending_damage_) files.damage(damage);
       files.copy_to(to);
     };
@@ -418,11 +400,12 @@ class ProgramNode final : public Process, private ProgramView {
   // The machine keeps the changes of files that are not durable, whether a sync has begun or not.
   void keep_cache(std::uint64_t durable) try {
     const NodeId self = std::exchange(running_as_, {});
-    std::ranges::move(changes_in_journal(durable, journal_size()), std::back_inserter(cache_));
+    std::ranges::move(journal_.changes(durable, journal_size()), std::back_inserter(cache_));
     if (failed_) return;
-    const Value answer = parsed(conversation_.ask(self, R"({"event":"crash"})"));
-    std::ranges::move(read_changes(get(answer, "cache")), std::back_inserter(cache_));
-    attributes_ = to_json(get(answer, "attributes"));
+    conversation_.ask(self, R"({"event":"crash"})");
+    NodeDisk& left = conversation_.channel()->disk;
+    std::ranges::move(left.cached, std::back_inserter(cache_));
+    attributes_ = std::move(left.attributes);
   } catch (const ProgramError& error) {
     conversation_.abandon();
     error_of_crash_ = error;
@@ -446,7 +429,7 @@ class ProgramNode final : public Process, private ProgramView {
   }
 
   void ask(JsonWriter& event, StepContext& context, std::optional<SocketInput> input = {}) {
-    Step<StepTypes> step(context, message_type_, journal_);
+    Step<StepTypes> step(context, message_type_, journal_.records());
     if (has_ended_) step.exit();
     // Without `restart`, the end was a known failure, or allowed. Its peers then get time to notice
     // it.
@@ -686,11 +669,10 @@ class ProgramNode final : public Process, private ProgramView {
   ThreadStall stall_;
   Settings settings_;
   Conversation conversation_;
-  std::vector<Item> journal_;  // from record number dropped_ on
-  std::uint64_t dropped_ = 0;
+  ProgramJournal journal_;
   NodeId running_as_;                           // during an incarnation under the host
   std::vector<FileChange> cache_;               // between two incarnations
-  std::string attributes_ = "[]";               // of the files, as JSON
+  std::vector<FileAttributes> attributes_;      // of the files
   std::optional<ProgramError> error_of_crash_;  // a crash is no step, so the next boot reports it
   std::uint32_t message_type_ = 0;
   std::uint32_t order_type_ = Pools::no_type;

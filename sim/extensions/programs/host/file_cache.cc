@@ -111,37 +111,38 @@ std::vector<FileChange> FileCache::install(const std::vector<InstalledFile>& fil
 }
 
 // The constructor delegates, so that an error still runs the destructor.
-FileCache::FileCache(const MachineSetup& setup, const std::vector<FileChange>& durable,
-                     std::vector<FileChange> cached, const std::vector<FileAttributes>& attributes)
-    : FileCache() {
+FileCache::FileCache(const MachineSetup& setup, const NodeDisk& disk) : FileCache() {
   is_ext4_ = setup.file_system == FileSystem::ext4;
-  std::vector<FileChange> all = install(setup.files);
-  const std::size_t installed = all.size();
-  all.insert(all.end(), durable.begin(), durable.end());
-  all.insert(all.end(), cached.begin(), cached.end());
-  restore_names(all);
-  for (const FileAttributes& each : attributes) attributes_[each.file] = each;
-  for (const FileChange& change : all) {
-    last_number_ = std::max(last_number_, change.file);
-    const auto found = files_.find(change.file);
-    if (change.kind == FileChange::Kind::name || found == files_.end() || found->second.is_folder ||
-        change.at > disk_size)
-      continue;
-    File& file = found->second;
-    file.was_written = &change >= all.data() + installed;
-    const auto at = static_cast<off_t>(change.at);
-    if (change.kind == FileChange::Kind::size || change.at > file.size) {
-      require_written(ftruncate(file.descriptor.get(), at) == 0);
-      file.size = change.at;
+  DiskImage installed, changed = disk.durable;
+  installed.add(install(setup.files));
+  changed.add(disk.cached);
+  last_number_ = std::max(last_number_, changed.last_file());
+  restore_names(installed, changed);
+  for (const FileAttributes& each : disk.attributes) attributes_[each.file] = each;
+  for (auto& [number, file] : files_) {
+    if (file.is_folder) continue;
+    for (const DiskImage* image : {&installed, &changed}) {
+      if (const auto* content = image->content_of(number)) restore_content(file, *content);
     }
-    const ssize_t written =
-        pwrite(file.descriptor.get(), change.bytes.data(), change.bytes.size(), at);
-    require_written(written >= 0);
-    if (written < std::ssize(change.bytes)) report_no_space();
-    file.size = std::max<std::uint64_t>(file.size, change.at + change.bytes.size());
+    file.was_written = changed.content_of(number) != nullptr;
   }
-  for (FileChange& change : cached) cache(std::move(change));
+  for (const FileChange& change : disk.cached) cache(change);
   for (const InstalledFile& file : setup.replaced_files) replace(file);
+}
+
+void FileCache::restore_content(File& file, const DiskImage::Content& content) {
+  const auto resize = [&](std::uint64_t size) {
+    require_written(ftruncate(file.descriptor.get(), static_cast<off_t>(size)) == 0);
+    file.size = size;
+  };
+  if (content.least_size) resize(*content.least_size);
+  if (content.end > file.size) resize(content.end);
+  for (const auto& [at, bytes] : content.extents) {
+    const ssize_t written =
+        pwrite(file.descriptor.get(), bytes.data(), bytes.size(), static_cast<off_t>(at));
+    require_written(written >= 0);
+    if (written < std::ssize(bytes)) report_no_space();
+  }
 }
 
 // A new file takes the name, whatever the server has done to the old one. No power loss undoes
@@ -248,12 +249,14 @@ void FileCache::require_written(bool succeeded) const {
 }
 
 // Walks down from the machine's folders, so a name whose folder was lost is lost too.
-void FileCache::restore_names(const std::vector<FileChange>& changes) {
+void FileCache::restore_names(const DiskImage& installed, const DiskImage& changed) {
   std::map<std::string, const FileChange*> entries;
-  for (const FileChange& change : changes) {
-    entries.erase(change.removed);
-    if (!change.added.empty() && stays_inside(change.added)) entries[change.added] = &change;
+  for (const DiskImage* image : {&installed, &changed}) {
+    for (const auto& [entry, change] : image->names()) entries[entry] = &change;
   }
+  std::erase_if(entries, [](const auto& each) {
+    return each.second->added.empty() || !stays_inside(each.first);
+  });
   if (entries.empty()) return;
   require_written(mkdir(folder_.c_str(), 0700) == 0);
   std::map<std::uint64_t, std::string> paths;

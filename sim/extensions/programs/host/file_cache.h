@@ -10,30 +10,18 @@
 #include <vector>
 
 #include "sim/extensions/programs/child.h"
-#include "sim/extensions/programs/host/file_change.h"
+#include "sim/extensions/programs/host/disk.h"
 #include "sim/protocol/host/process.h"
 
 namespace ballast::external {
-
-// What stat() says about a file or a folder. These values are no part of the journal: they outlast
-// every crash, as if the file system wrote them at once.
-struct FileAttributes {
-  std::uint64_t file = 0;  // This is the same number as in FileChange.
-  std::uint32_t mode = 0;  // with the bits of its type
-  // In nanoseconds on the program's wall clock: the last change of the content, and of anything.
-  std::int64_t modified = 0;
-  std::int64_t changed = 0;
-  BALLAST_DESCRIBE(FileAttributes, file, mode, modified, changed);
-};
 
 // Paths are the program's, and absolute. All members throw ProgramError if the machine's own disk
 // fails, or OutputError if it is full.
 class FileCache {
  public:
   // Fills a new folder with the installed files, the durable changes, and then those that are still
-  // cached. The attributes are those with which the last incarnation has ended.
-  FileCache(const MachineSetup& setup, const std::vector<FileChange>& durable,
-            std::vector<FileChange> cached, const std::vector<FileAttributes>& attributes);
+  // cached.
+  FileCache(const MachineSetup& setup, const NodeDisk& disk);
   FileCache(const FileCache&) = delete;
   ~FileCache();
 
@@ -112,7 +100,8 @@ class FileCache {
   void replace(const InstalledFile& file);
   void touch(std::int64_t inode);
   std::vector<std::uint64_t> files_for(std::string_view pattern) const;
-  void restore_names(const std::vector<FileChange>& changes);
+  void restore_names(const DiskImage& installed, const DiskImage& changed);
+  void restore_content(File& file, const DiskImage::Content& content);
   std::uint64_t number_of(std::int64_t inode) const;
   std::uint64_t add_entry(const std::string& entry, const std::string& path,
                           std::uint64_t number_if_new);

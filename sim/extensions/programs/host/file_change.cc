@@ -229,15 +229,6 @@ std::vector<FileChange> read_changes(const Value& records) {
   return changes;
 }
 
-void write_changes(JsonWriter& w, std::span<const FileChange> changes) {
-  w.begin_array();
-  for (const FileChange& change : changes) {
-    const Item record = change.record();
-    w.begin_object().member("type", record.type).key("body").raw(record.body).end_object();
-  }
-  w.end_array();
-}
-
 std::vector<UnsyncedFile> unsynced_files_in(std::span<const FileChange> cache, Time now) {
   std::map<std::string, UnsyncedFile> files;
   std::map<std::string, std::vector<std::pair<std::uint64_t, std::uint64_t>>> written;

@@ -67,9 +67,8 @@ std::optional<FileChange> file_change(const Item& record);
 std::string_view write_kind_of(const Item& record);
 // Returns the path of a file_write, with the escapes of JSON. It is empty for any other record.
 std::string_view file_written_by(const Item& record);
-// Both use an array of {"type": ..., "body": ...}, as in the journal of the event `boot`.
+// Takes an array of {"type": ..., "body": ...}, as in the event `write_error`.
 std::vector<FileChange> read_changes(const Value& records);
-void write_changes(JsonWriter& w, std::span<const FileChange> changes);
 
 // Returns the files of which a power loss could undo some of these changes, by path.
 std::vector<UnsyncedFile> unsynced_files_in(std::span<const FileChange> cache, Time now);

@@ -69,15 +69,13 @@ MachineSetup completed(MachineSetup setup, const Launch& launch) {
   return with_real_copies(with_runner(std::move(setup)), launch.directory);
 }
 
-HostedIncarnation::HostedIncarnation(const Launch& launch, const Value& boot)
+HostedIncarnation::HostedIncarnation(const Launch& launch, const Value& boot, const NodeDisk& disk)
     : self_(number_at(boot, "self")),
       uptime_{number_at(get(boot, "machine"), "uptime")},
       lead_(lead_of_wall_clock(boot, !launch.server.empty())),
       setup_(completed(member_as<MachineSetup>(get(boot, "machine"), "setup"), launch)),
       real_files_(setup_, launch.directory, report_),
-      files_(setup_, read_changes(get(boot, "journal")),
-             read_changes(get(get(boot, "machine"), "cache")),
-             member_as<std::vector<FileAttributes>>(get(boot, "machine"), "attributes")),
+      files_(setup_, disk),
       damage_(damage_files(files_, boot)),
       sockets_({static_cast<std::uint32_t>(self_)}, setup_.addresses, seed_of(boot)),
       program_(with_command(launch, setup_), seed_of(boot), setup_, files_, real_files_, sockets_),
@@ -199,13 +197,16 @@ void HostedIncarnation::write_members(JsonWriter& answer) {
   report_ = {};
 }
 
-std::string HostedIncarnation::cache() {
-  std::string answer;
-  JsonWriter w(answer);
-  write_changes(w.begin_object().key("cache"), files_.take_cache());
-  write_json(w.key("attributes"), files_.attributes());
-  w.end_object();
-  return answer;
+std::string HostedIncarnation::crash(NodeDisk& disk) {
+  disk.cached = files_.take_cache();
+  disk.attributes = files_.attributes();
+  Fingerprint left;
+  fold(left, disk.attributes);
+  for (const FileChange& change : disk.cached) {
+    fold(left, change.at);
+    for (const std::string* text : {&change.path, &change.bytes}) fold(left, *text);
+  }
+  return R"({"digest_of_files":)" + to_json(to_hex(left.value())) + '}';
 }
 
 }  // namespace ballast::external

@@ -20,7 +20,7 @@ MachineSetup completed(MachineSetup setup, const Launch& launch);
 // All members throw ProgramError.
 class HostedIncarnation {
  public:
-  HostedIncarnation(const Launch& launch, const Value& boot);
+  HostedIncarnation(const Launch& launch, const Value& boot, const NodeDisk& disk);
 
   // Takes the content of the event `socket` that comes next.
   void hear(const SocketInput& input) { wakes_ |= sockets_.hear(input); }
@@ -77,9 +77,9 @@ class HostedIncarnation {
   // See ProgramView.
   std::vector<ProcessStacks> take_stacks() { return program_.take_stacks(); }
   DebugTarget debug_target() const { return program_.debug_target(); }
-  // Answers the event `crash` with the changes that no sync has taken and with the attributes of
-  // the files, and ends the incarnation.
-  std::string cache();
+  // Ends the incarnation, and leaves its cache and its attributes in `disk`. Returns the answer to
+  // the event `crash`, which is a digest of both.
+  std::string crash(NodeDisk& disk);
 
  private:
   void note_gaps();

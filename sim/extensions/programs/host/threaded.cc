@@ -33,7 +33,7 @@ class ThreadedChannel final : public Channel {
     if (kind == "hello") {
       greet(line);
     } else if (kind == "crash") {
-      answer_ = incarnation_->cache();
+      answer_ = incarnation_->crash(disk);
     } else {
       if (kind == "boot") boot(event);
       if (!incarnation_->absorbs(event))
@@ -74,7 +74,7 @@ class ThreadedChannel final : public Channel {
     if (const std::string why = why_host_cannot_run(); !why.empty()) {
       throw ProgramError{cannot_start, ": \"threads\" needs the host, which cannot run: " + why};
     }
-    incarnation_.emplace(launch_, boot_for_hello(launch_));
+    incarnation_.emplace(launch_, boot_for_hello(launch_), NodeDisk{});
     incarnation_->queue_line(hello_);
     std::string output = incarnation_->run();
     for (Duration waited; output.empty();) {
@@ -100,20 +100,15 @@ class ThreadedChannel final : public Channel {
     answer_ = to_json(answer);
   }
 
-  // Removes the records and the cache of files from the event.
+  // Removes from the event what only the host needs.
   void boot(Value& event) {
     incarnation_.reset();
-    incarnation_.emplace(launch_, event);
+    incarnation_.emplace(launch_, event, disk);
     incarnation_->queue_line(hello_);
     incarnation_->note_ready();  // A program has no sign that its start is over.
     has_greeted_ = false;
     take(event, "machine");
-    for (Value& member : event.children) {
-      if (member.key != "journal") continue;
-      std::erase_if(member.children,
-                    [](const Value& record) { return is_file_record(get(record, "type").text); });
-      has_records_ = !member.children.empty();
-    }
+    has_records_ = !get(event, "journal").children.empty();
   }
 
   void write_answer(std::string_view output) {

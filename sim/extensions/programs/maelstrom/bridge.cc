@@ -40,12 +40,13 @@ bool are_neighbours(Neighbours shape, std::int64_t a, std::int64_t b, std::int64
 // An incarnation of a node, from `boot` to a crash.
 class NodeIncarnation {
  public:
-  NodeIncarnation(const external::Launch& launch, const Options& options, const Value& boot)
+  NodeIncarnation(const external::Launch& launch, const Options& options, const Value& boot,
+                  const external::NodeDisk& disk)
       : options_(options),
         self_(number(boot, "self")),
         servers_(std::ssize(get(boot, "members").children)),
         next_call_(number(boot, "seed") % 1'000'000'000),
-        program_(launch, boot) {
+        program_(launch, boot, disk) {
     std::string body;
     JsonWriter w(body);
     w.begin_object().member("type", "init").member("msg_id", 1).member("node_id", id_of(self_));
@@ -87,7 +88,6 @@ class NodeIncarnation {
   std::vector<external::SdkMessage> take_sdk_messages() { return program_.take_sdk_messages(); }
   std::string take_log() { return program_.take_log(); }
   external::HostedIncarnation& program() { return program_; }
-  std::string cache() { return program_.cache(); }
 
  private:
   static constexpr std::int64_t longest_setup = 10'000'000'000;  // as in Maelstrom
@@ -245,10 +245,10 @@ class Bridge final : public external::Channel {
       write_hello(w);
     } else if (kind == "crash") {
       log_.clear();
-      return answer_ = incarnation_->cache();
+      return answer_ = incarnation_->program().crash(disk);
     } else {
       if (kind == "boot") {
-        incarnation_.emplace(launch_, options_, event);
+        incarnation_.emplace(launch_, options_, event, disk);
         incarnation_->program().note_ready();  // Only time tells which gaps a node has survived.
       }
       incarnation_->handle(event, w.key("effects").begin_array());

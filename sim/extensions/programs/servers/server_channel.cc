@@ -56,7 +56,7 @@ class ServerChannel final : public Channel {
     tells_of_kill_ = false;
     if (kind == "hello") return answer_ = R"({"protocol":1,"name":"server"})";
     if (kind == "crash") {
-      answer_ = incarnation_->cache();
+      answer_ = incarnation_->crash(disk);
       incarnation_.reset();
       return answer_;
     }
@@ -100,12 +100,12 @@ class ServerChannel final : public Channel {
     // However the node has got its values, the start of its process asks for consent to them.
     Launch launch = launch_;
     add_placeholder_values(launch, get(event, "options"));
-    incarnation_.emplace(launch, event);
+    incarnation_.emplace(launch, event, disk);
     seen_ = {};
     seen_.is_ready = spec_.ready.is_at_once;
     if (seen_.is_ready) incarnation_->note_ready();  // Being ready then says nothing about a gap.
     commands_ = {};
-    seen_.is_restart = !get(event, "journal").children.empty();
+    seen_.is_restart = !disk.durable.empty();
     seen_.new_version = get(get(event, "machine"), "new_version").text;
   } catch (ProgramError& error) {
     const std::string_view package = package_of(server_name(launch_));
