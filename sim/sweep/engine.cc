@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "sim/base/cancellation.h"
+#include "sim/base/text.h"
 #include "sim/scenario/programs.h"
 #include "sim/trials/wall_clock.h"
 
@@ -21,14 +22,14 @@ namespace {
 class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
  public:
   SweepEngine(const LoadedPlan& loaded, const EngineOptions& options, SweepPart& part,
-              RowSink& sink)
+              SweepLog& log)
       : loaded_(loaded),
         options_(options),
         runs_(loaded.runs()),
         total_rows_(runs_.size(part.shard)),
         resumed_rows_(part.rows),
         part_(part),
-        sink_(sink),
+        log_(log),
         next_run_(part.next_run),
         claimed_rows_(part.rows) {}
 
@@ -65,6 +66,9 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   // the checkpoint took, which keeps their cost below 5 %.
   static constexpr std::uint64_t min_checkpoint_gap_ms = 1'000;
   static constexpr std::uint64_t checkpoint_gap_factor = 20;
+  // A slow run holds back the count of all later ones, and the sweep seems to hang. From this age
+  // on, the progress line names the run instead of estimating the time left.
+  static constexpr std::uint64_t slow_run_ms = 3'000;
 
   void run_worker() {
     try {
@@ -110,8 +114,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   // The totals are small enough to check after every row.
   static bool covers_all_goals(const SweepTotals& totals) {
     const std::vector<GoalTotal> goals = totals.goals();
-    return !goals.empty() && std::all_of(goals.begin(), goals.end(),
-                                         [](const GoalTotal& goal) { return !goal.is_missed(); });
+    return !goals.empty() && std::ranges::none_of(goals, &GoalTotal::is_missed);
   }
 
   bool has_met_stop_condition() const {
@@ -158,7 +161,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     pending_rows_.emplace(row_number, std::move(run));
     while (!has_met_stop_condition() && pending_rows_.contains(part_.rows)) {
       const SweepRun ready = std::move(pending_rows_.extract(part_.rows).mapped());
-      sink_.append(csv_prefix(part_.plan, runs_.cell(ready.row.run)) + ready.csv);
+      log_.append(csv_prefix(part_.plan, runs_.cell(ready.row.run)) + ready.csv);
       part_.totals.add(ready);
       part_.next_run = ready.row.run + 1;
       ++part_.rows;
@@ -178,32 +181,43 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
                                 [this] { return active_workers_ == 0; });
       if (is_cancelled()) return abandon_runs();
       if (time_is_over()) abandon_runs();
+      if (active_workers_ == 0) return;
       const std::uint64_t now = wall_milliseconds();
-      if (now >= next_checkpoint && active_workers_ > 0) {
-        sink_.save();
+      if (now >= next_checkpoint) {
+        log_.save();
         const std::uint64_t saved_at = wall_milliseconds();
         next_checkpoint =
             saved_at + std::max(min_checkpoint_gap_ms, checkpoint_gap_factor * (saved_at - now));
       }
-      if (options_.display != nullptr && active_workers_ > 0)
-        options_.display->update(progress(now - begun));
+      if (options_.progress != nullptr && options_.progress->is_due(now - begun))
+        options_.progress->show(progress_text(now - begun));
     }
   }
 
-  SweepProgress progress(std::uint64_t milliseconds) const {
+  // The pace covers this process only, and the counts include the runs before a resume.
+  std::string progress_text(std::uint64_t milliseconds) const {
     std::uint64_t violated = 0;
     for (const FailureKind& kind : part_.totals.kinds) violated += kind.runs;
-    SweepProgress progress{.runs = part_.rows,
-                           .planned_runs = total_rows_,
-                           .violated = violated,
-                           .new_runs = part_.rows - resumed_rows_,
-                           .events = new_events_,
-                           .milliseconds = milliseconds};
-    if (!start_times_.empty()) {
-      progress.oldest_run_seed = runs_.seed(start_times_.begin()->first);
-      progress.oldest_run_age_ms = wall_milliseconds() - start_times_.begin()->second;
+    const std::uint64_t new_runs = part_.rows - resumed_rows_;
+    const std::uint64_t per_minute = new_runs * 60'000 / milliseconds;
+    const std::string pace =
+        per_minute < 600 ? with_commas(per_minute) + "/min" : with_commas(per_minute / 60) + "/s";
+    std::string text =
+        formatted("{} of {} runs, {}, {} events/s, {} violated", with_commas(part_.rows),
+                  with_commas(total_rows_), pace, with_commas(new_events_ * 1000 / milliseconds),
+                  with_commas(violated));
+    const std::uint64_t now = wall_milliseconds();
+    const auto oldest = start_times_.begin();
+    if (oldest != start_times_.end() && now - oldest->second >= slow_run_ms) {
+      text += formatted("; seed {} has run for {} s", runs_.seed(oldest->first),
+                        with_commas((now - oldest->second) / 1000));
+    } else if (new_runs > 0) {
+      // The sweep ends after its last run or at the deadline, whichever comes first.
+      std::uint64_t left = (total_rows_ - part_.rows) * milliseconds / new_runs;
+      if (options_.deadline) left = std::min(left, std::max(*options_.deadline, now) - now);
+      text += formatted(", {} s left", with_commas(left / 1000));
     }
-    return progress;
+    return text;
   }
 
   // Notes why the sweep has ended.
@@ -243,14 +257,14 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   std::condition_variable may_claim_;
   std::condition_variable worker_finished_;
   SweepPart& part_;
-  RowSink& sink_;
+  SweepLog& log_;
   std::uint64_t next_run_;
   std::uint64_t claimed_rows_;
   std::uint64_t new_events_ = 0;
   std::uint64_t max_pending_rows_ = 0;
   std::uint64_t active_workers_ = 0;
   bool stop_claiming_ = false;
-  // Once run_all() has returned, part_ and sink_ may be gone, so a late worker must drop its row.
+  // Once run_all() has returned, part_ and log_ may be gone, so a late worker must drop its row.
   bool has_returned_ = false;
   // Finished rows wait here, under their row numbers, until all earlier rows are stored.
   std::map<std::uint64_t, SweepRun> pending_rows_;
@@ -262,10 +276,10 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
 }  // namespace
 
 std::vector<RunRow> run_sweep(const LoadedPlan& loaded, const EngineOptions& options,
-                              WorkerPool& pool, SweepPart& part, RowSink& sink) {
+                              WorkerPool& pool, SweepPart& part, SweepLog& log) {
   if (part.complete) return {};
   part.ended = SweepEnd::running;
-  return std::make_shared<SweepEngine>(loaded, options, part, sink)->run_all(pool);
+  return std::make_shared<SweepEngine>(loaded, options, part, log)->run_all(pool);
 }
 
 }  // namespace ballast

@@ -1,7 +1,5 @@
 #include "sim/sweep/commands/sweep.h"
 
-#include <algorithm>
-
 #include "sim/base/cancellation.h"
 #include "sim/command/cells.h"
 #include "sim/command/interrupt.h"
@@ -14,46 +12,6 @@
 
 namespace ballast {
 namespace {
-
-class SweepProgressLine final : public ProgressDisplay {
- public:
-  explicit SweepProgressLine(std::optional<std::uint64_t> deadline) : deadline_(deadline) {}
-
-  void update(const SweepProgress& progress) override {
-    if (!line_.is_due(progress.milliseconds)) return;
-    const std::uint64_t per_minute = progress.new_runs * 60'000 / progress.milliseconds;
-    const std::string pace =
-        per_minute < 600 ? with_commas(per_minute) + "/min" : with_commas(per_minute / 60) + "/s";
-    std::string text = formatted("{} of {} runs, {}, {} events/s, {} violated",
-                                 with_commas(progress.runs), with_commas(progress.planned_runs),
-                                 pace, with_commas(progress.events * 1000 / progress.milliseconds),
-                                 with_commas(progress.violated));
-    if (progress.oldest_run_age_ms >= slow_run_ms) {
-      text += formatted("; seed {} has run for {} s", progress.oldest_run_seed,
-                        with_commas(progress.oldest_run_age_ms / 1000));
-    } else if (progress.new_runs > 0) {
-      text += formatted(", {} s left", with_commas(milliseconds_left(progress) / 1000));
-    }
-    line_.show(text);
-  }
-
- private:
-  // A slow run holds back the count of all later ones, and the sweep seems to hang. From this age
-  // on, the line names the run instead of estimating the time left.
-  static constexpr std::uint64_t slow_run_ms = 3'000;
-
-  // The sweep ends after its last run or at the deadline of --for, whichever comes first.
-  std::uint64_t milliseconds_left(const SweepProgress& progress) const {
-    const std::uint64_t until_last_run =
-        (progress.planned_runs - progress.runs) * progress.milliseconds / progress.new_runs;
-    if (!deadline_) return until_last_run;
-    const std::uint64_t now = wall_milliseconds();
-    return now < *deadline_ ? std::min(until_last_run, *deadline_ - now) : 0;
-  }
-
-  std::optional<std::uint64_t> deadline_;  // This is a value of wall_milliseconds().
-  ProgressLine line_;
-};
 
 // Returns the result directory to use without --out.
 std::string default_directory(const SweepCommand& command, const SweepPlan& plan) {
@@ -113,17 +71,6 @@ bool settle_in_time(const SweepCommand& command, LoadedPlan& loaded,
   return false;
 }
 
-RecordedSweep record_with_progress(const SweepCommand& command, const LoadedPlan& loaded,
-                                   const Corpus& corpus, const std::string& command_line,
-                                   std::optional<std::uint64_t> deadline, WorkerPool& pool,
-                                   ResultDirectory& directory) {
-  SweepProgressLine progress(deadline);
-  const EngineOptions engine{.deadline = deadline, .display = command.quiet ? nullptr : &progress};
-  return record_sweep(loaded, corpus, resume_point(command, loaded, directory),
-                      {engine, command.shard, command.shrink_milliseconds, command_line}, pool,
-                      directory);
-}
-
 }  // namespace
 
 ExitCode execute(const SweepCommand& command, const std::string& command_line) {
@@ -145,8 +92,10 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
   if (command.time_limit) deadline = wall_milliseconds() + whole_milliseconds(*command.time_limit);
   if (!settle_in_time(command, loaded, deadline, pool))
     return is_interrupted() ? ExitCode::interrupted : ExitCode::inconclusive;
-  const auto [part, uncounted_failures] =
-      record_with_progress(command, loaded, corpus, command_line, deadline, pool, directory);
+  const auto [part, uncounted_failures] = record_sweep(
+      loaded, corpus, resume_point(command, loaded, directory),
+      {deadline, command.shard, command.shrink_milliseconds, command.quiet, command_line}, pool,
+      directory);
   for (const RunRow& row : uncounted_failures) {
     complain(formatted(
         "ballast sweep: a run after the counted ones has violated {}:\n  {}\n", row.property,

@@ -9,6 +9,7 @@
 #include "sim/command/interrupt.h"
 #include "sim/command/terminal.h"
 #include "sim/output/files/manifest.h"
+#include "sim/sweep/engine.h"
 #include "sim/sweep/results/files.h"
 #include "sim/sweep/results/shrunk.h"
 #include "sim/sweep/shrink/shrink.h"
@@ -61,7 +62,7 @@ bool shrink_failure(FailureKind& kind, const LoadedPlan& loaded, const Scenario&
   RunCounter counter("shrinking " + kind.property);
   ShrinkOptions shrinking{.budget = shrink_budget(failing, options),
                           .user_scenario = &loaded.cells[kind.cell].scenario};
-  if (options.engine.display != nullptr) shrinking.progress = [&] { counter.count(); };
+  if (!options.quiet) shrinking.progress = [&] { counter.count(); };
   const ShrinkResult shrunk = shrink(failing, recorded.outcome, shrinking, pool);
   if (!shrunk.reproduced && shrunk.is_complete()) return true;
   if (shrunk.reproduced && !write_shrunk(kind, shrunk, loaded.plan, directory)) return false;
@@ -188,9 +189,11 @@ RecordedSweep record_sweep(const LoadedPlan& loaded, const Corpus& corpus,
   SweepPart part =
       checkpoint ? checkpoint->part : new_part(loaded, options.shard.value_or(Shard{}));
   SweepLog sweep_log(directory, part, checkpoint);
+  ProgressLine progress;
+  const EngineOptions engine{options.deadline, options.quiet ? nullptr : &progress};
   try {
     if (part.shard.index == 1) part.corpus = replay_corpus_of_sweep(corpus, loaded.plan);
-    std::vector<RunRow> uncounted = run_sweep(loaded, options.engine, pool, part, sweep_log);
+    std::vector<RunRow> uncounted = run_sweep(loaded, engine, pool, part, sweep_log);
     sweep_log.close();
     const std::string manifest = manifest_json(options.command_line, wall_milliseconds() - begun);
     return {write_result(loaded, part, options, manifest, pool, directory), std::move(uncounted)};

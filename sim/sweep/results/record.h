@@ -5,18 +5,18 @@
 #include <string>
 
 #include "sim/replay/corpus.h"
-#include "sim/sweep/engine.h"
 #include "sim/sweep/results/sweep_log.h"
 
 namespace ballast {
 
 struct SweepRecordOptions {
-  EngineOptions engine;
+  std::optional<std::uint64_t> deadline;  // See EngineOptions.
   // Without a shard, the whole sweep runs.
   std::optional<Shard> shard;
   // Each distinct failure is shrunk for at most this long, and zero disables shrinking. Without a
   // value, each gets the usual budget of work.
   std::optional<std::uint64_t> shrink_milliseconds;
+  bool quiet = false;  // A quiet sweep shows no progress.
   // The manifest records the command line.
   std::string command_line;
 };

@@ -9,7 +9,6 @@
 #include <string_view>
 
 #include "sim/output/files/results.h"
-#include "sim/sweep/engine.h"
 #include "sim/sweep/part.h"
 
 namespace ballast {
@@ -34,16 +33,16 @@ void remove_checkpoints(const ResultDirectory& directory, const SweepPlan& plan,
 bool was_interrupted(const std::string& folder);
 
 // Writes into an uncommitted ResultDirectory and marks it to be kept. All members throw
-// OutputError.
-class SweepLog final : public RowSink {
+// OutputError. Only one thread at a time may call them.
+class SweepLog {
  public:
   // Starts a new runs.csv, or continues the file of the checkpoint.
   SweepLog(ResultDirectory& directory, SweepPart& part,
            const std::optional<SweepCheckpoint>& checkpoint);
 
-  void append(std::string_view row) override;
-  // Flushes the rows and replaces part.json.
-  void save() override;
+  void append(std::string_view row);
+  // Writes a checkpoint: flushes the rows and replaces part.json.
+  void save();
   // Writes the final checkpoint and closes runs.csv.
   void close();
   // Returns the number of rows in the last checkpoint.
