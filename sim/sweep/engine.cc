@@ -25,7 +25,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
               SweepLog& log)
       : loaded_(loaded),
         options_(options),
-        runs_(loaded.runs()),
+        runs_(loaded.plan),
         total_rows_(runs_.size(part.shard)),
         resumed_rows_(part.rows),
         part_(part),

@@ -98,6 +98,8 @@ class RunNumbering {
  public:
   RunNumbering(std::uint64_t cells, SeedList seeds)
       : cell_count_(cells), seeds_(std::move(seeds)) {}
+  explicit RunNumbering(const SweepPlan& plan)
+      : RunNumbering(plan.cells.size(), SeedList::parse(plan.seeds)) {}
 
   std::uint64_t size() const { return cell_count_ * seeds_.size(); }
   std::uint64_t cell(std::uint64_t run) const { return run % cell_count_; }
@@ -134,14 +136,12 @@ class RunNumbering {
 struct LoadedPlan {
   SweepPlan plan;
   std::vector<CellPlan> cells;  // Their specs are plan.cells.
-  SeedList seeds;
 
   // Adds a described cell, with the notes that only a sweep has.
   void add_cell(CellPlan cell);
   // Chooses the duration of the cells that leave it open; see sim/trials/settling.h.
   void settle_cells(std::uint64_t likely_seeds, WorkerPool& pool);
 
-  RunNumbering runs() const { return {plan.cells.size(), seeds}; }
   const CellPlan& cell_of(std::uint64_t run) const { return cells[run % cells.size()]; }
 };
 

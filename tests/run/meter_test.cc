@@ -69,7 +69,6 @@ TEST_CASE("meters: a meter sees the truth, and runs only for its algorithms" * n
 
 TEST_CASE("meters: a sweep has a column for each metric, and skips runs without a value") {
   LoadedPlan loaded;
-  loaded.seeds = SeedList::parse("1..2");
   CellTotals totals;
   for (const std::string millis : {"2", "5"}) {
     CellPlan cell{{}, metered("echo", millis + "ms")};

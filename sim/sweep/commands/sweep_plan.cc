@@ -21,7 +21,6 @@ class Planner {
   explicit Planner(const SweepCommand& command) : command_(command) {}
 
   LoadedPlan make() {
-    loaded_.seeds = command_.seeds;
     for (const std::string& file : command_.files) add_file(file);
     error_.append(problems_.to_error());
     if (!error_.reports.empty()) throw error_;

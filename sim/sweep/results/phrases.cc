@@ -633,8 +633,7 @@ ResultTable metric_table(const SweepResult& result, std::size_t max_cells) {
 }
 
 std::string early_stop_text(const SweepPart& part) {
-  const SeedList seeds = SeedList::parse(part.plan.seeds);
-  const RunNumbering runs(part.plan.cells.size(), seeds);
+  const RunNumbering runs(part.plan);
   const std::string progress = with_commas(part.rows) + " of " + with_commas(runs.size(part.shard));
   switch (part.ended) {
     case SweepEnd::all_made:

@@ -1,7 +1,5 @@
 #include "sim/sweep/results/sweep_log.h"
 
-#include <algorithm>
-#include <array>
 #include <filesystem>
 #include <vector>
 
@@ -12,8 +10,6 @@ namespace ballast {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr std::string_view rows_file = "runs.csv";
 
 // The text of the part in a folder; empty if there is none.
 std::string part_text_in(const std::string& folder) {
@@ -34,35 +30,34 @@ std::vector<std::string> folders_with_checkpoints(const ResultDirectory& directo
 
 // Whether runs.csv holds all rows that the checkpoint counts.
 bool has_checkpointed_rows(const std::string& folder, const SweepPart& part) {
-  const std::string file = folder + "/" + std::string(rows_file);
-  std::error_code ignored;
-  if (!fs::is_regular_file(file, ignored)) return false;
-  std::ifstream in(file, std::ios::binary);
-  std::array<char, 65'536> buffer{};
-  std::uint64_t bytes_left = part.bytes;
+  RowReader reader(folder);
+  std::uint64_t bytes = 0;
   std::uint64_t lines = 0;
-  char last = '\0';
-  while (bytes_left > 0 && in) {
-    in.read(buffer.data(),
-            static_cast<std::streamsize>(std::min<std::uint64_t>(bytes_left, buffer.size())));
-    const auto bytes_read = static_cast<std::size_t>(in.gcount());
-    if (bytes_read == 0) return false;
-    lines +=
-        static_cast<std::uint64_t>(std::count(buffer.data(), buffer.data() + bytes_read, '\n'));
-    last = buffer[bytes_read - 1];
-    bytes_left -= bytes_read;
-  }
-  return bytes_left == 0 && last == '\n' && lines == part.rows + 1;  // One is the header.
+  for (std::string row; bytes < part.bytes && reader.next(row); ++lines) bytes += row.size();
+  return bytes == part.bytes && lines > 0 && lines - 1 == part.rows;  // One is the header.
 }
 
 }  // namespace
+
+RowReader::RowReader(const std::string& folder) {
+  const fs::path file = fs::path(folder) / rows_file;
+  std::error_code ignored;
+  // A named pipe without a writer would keep open() waiting.
+  if (fs::is_regular_file(file, ignored)) in_.open(file, std::ios::binary);
+}
+
+bool RowReader::next(std::string& row) {
+  if (!std::getline(in_, row) || in_.eof()) return false;
+  row += '\n';
+  return true;
+}
 
 std::optional<SweepCheckpoint> find_checkpoint(const ResultDirectory& directory,
                                                const SweepPlan& plan, const Shard& shard) {
   std::optional<SweepCheckpoint> best;
   for (const std::string& folder : folders_with_checkpoints(directory)) {
     std::optional<SweepPart> part = part_in(folder);
-    if (!part || !(part->shard == shard) || plan_json(part->plan) != plan_json(plan)) continue;
+    if (!part || part->shard != shard || plan_json(part->plan) != plan_json(plan)) continue;
     if (best && part->rows <= best->part.rows) continue;
     if (has_checkpointed_rows(folder, *part)) best = SweepCheckpoint{std::move(*part), folder};
   }
@@ -84,7 +79,7 @@ void remove_checkpoints(const ResultDirectory& directory, const SweepPlan& plan,
                         const Shard& shard) {
   for (const std::string& folder : directory.leftovers()) {
     std::optional<SweepPart> part = part_in(folder);
-    if (!part || !(part->shard == shard)) continue;
+    if (!part || part->shard != shard) continue;
     part->plan.tool = plan.tool;
     part->plan.build = plan.build;
     if (plan_json(part->plan) == plan_json(plan)) directory.remove_leftover(folder);

@@ -13,6 +13,19 @@
 
 namespace ballast {
 
+constexpr std::string_view rows_file = "runs.csv";
+
+// Reads runs.csv in a folder. A file that is missing or cannot be read has no rows.
+class RowReader {
+ public:
+  explicit RowReader(const std::string& folder);
+  // Reads a row with its newline. Returns false at the end of the file or at a torn row.
+  bool next(std::string& row);
+
+ private:
+  std::ifstream in_;
+};
+
 // The saved state of an earlier process, in the result directory or in a leftover folder beside it.
 struct SweepCheckpoint {
   SweepPart part;
