@@ -30,6 +30,12 @@ Value& config_of(Value& scenario, std::string_view algorithm) {
   return find_or_add_member(nodes->children.front(), "config", Value::Kind::object);
 }
 
+Scenario scenario_or_throw(const Value& json) {
+  Problems problems;
+  if (std::optional<Scenario> scenario = read_scenario(json, problems)) return std::move(*scenario);
+  throw problems.to_error();
+}
+
 }  // namespace
 
 bool BugCatalogue::add(std::string_view text, std::string_view name, Problems& problems) {
@@ -41,35 +47,29 @@ bool BugCatalogue::add(std::string_view text, std::string_view name, Problems& p
   std::vector<MutantInfo> mutants;
   object.must_have("bugs", mutants);
   if (!object.finish() || !problems.empty()) return false;
-  if (scenarios != nullptr) {
-    scenarios_.insert(scenarios_.end(), scenarios->children.begin(), scenarios->children.end());
-  }
-  mutants_.insert(mutants_.end(), mutants.begin(), mutants.end());
+  if (scenarios != nullptr) scenarios_.append_range(scenarios->children);
+  mutants_.append_range(mutants);
   return true;
 }
 
 const MutantInfo* BugCatalogue::find(std::string_view id) const {
-  const auto at = std::find_if(mutants_.begin(), mutants_.end(),
-                               [&](const MutantInfo& mutant) { return mutant.id == id; });
+  const auto at = std::ranges::find(mutants_, id, &MutantInfo::id);
   return at == mutants_.end() ? nullptr : &*at;
 }
 
-const Value* BugCatalogue::scenario_of(const MutantInfo& mutant, Problems& problems) const {
+const Value& BugCatalogue::scenario_of(const MutantInfo& mutant) const {
   const std::string name = mutant.scenario_name();
-  const auto at = std::find_if(scenarios_.begin(), scenarios_.end(),
-                               [&](const Value& scenario) { return scenario.key == name; });
-  if (at != scenarios_.end()) return &*at;
+  const auto at = std::ranges::find(scenarios_, name, &Value::key);
+  if (at != scenarios_.end()) return *at;
+  Problems problems;
   Reader r(problems, "bugs");
   r.error(ErrorCode::unknown_name, {},
           "\"" + mutant.id + "\" is planted in \"" + name + "\", which is not a scenario");
-  return nullptr;
+  throw problems.to_error();
 }
 
-std::optional<Scenario> BugCatalogue::with_mutant(const MutantInfo& mutant,
-                                                  Problems& problems) const {
-  const Value* found = scenario_of(mutant, problems);
-  if (found == nullptr) return std::nullopt;
-  Value scenario = *found;
+Scenario BugCatalogue::with_mutant(const MutantInfo& mutant) const {
+  Value scenario = scenario_of(mutant);
   const bool is_bug_option = mutant.option == "bug";
   const std::string algorithm = mutant.id.substr(0, mutant.id.find('.'));
   Value& option = find_or_add_member(config_of(scenario, algorithm), mutant.option,
@@ -79,13 +79,11 @@ std::optional<Scenario> BugCatalogue::with_mutant(const MutantInfo& mutant,
   } else {
     option.truth = true;
   }
-  return read_scenario(scenario, problems);
+  return scenario_or_throw(scenario);
 }
 
-std::optional<Scenario> BugCatalogue::without_mutant(const MutantInfo& mutant,
-                                                     Problems& problems) const {
-  const Value* found = scenario_of(mutant, problems);
-  return found == nullptr ? std::nullopt : read_scenario(*found, problems);
+Scenario BugCatalogue::without_mutant(const MutantInfo& mutant) const {
+  return scenario_or_throw(scenario_of(mutant));
 }
 
 BugCatalogue built_in_bugs() {

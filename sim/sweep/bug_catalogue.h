@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -81,13 +80,12 @@ class BugCatalogue {
   const std::vector<MutantInfo>& mutants() const { return mutants_; }
   const MutantInfo* find(std::string_view id) const;
 
-  // These load the mutant's scenario. If it is missing or invalid, they add to `problems` and
-  // return nothing.
-  std::optional<Scenario> with_mutant(const MutantInfo& mutant, Problems& problems) const;
-  std::optional<Scenario> without_mutant(const MutantInfo& mutant, Problems& problems) const;
+  // These load the mutant's scenario. They throw InputError if it is missing or invalid.
+  Scenario with_mutant(const MutantInfo& mutant) const;
+  Scenario without_mutant(const MutantInfo& mutant) const;
 
  private:
-  const Value* scenario_of(const MutantInfo& mutant, Problems& problems) const;
+  const Value& scenario_of(const MutantInfo& mutant) const;
 
   std::vector<Value> scenarios_;  // Value::key holds the name of each.
   std::vector<MutantInfo> mutants_;

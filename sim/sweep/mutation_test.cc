@@ -15,18 +15,20 @@ namespace {
 constexpr std::uint64_t seeds_per_trial = 1'000'000;
 
 void restrict_checks(CheckSelection checks, Scenario& scenario) {
-  switch (checks) {
-    case CheckSelection::all:
-      break;
-    case CheckSelection::clients:
-      scenario.check.safety = {"agreement", "validity", "election_safety", "state_machine_safety",
-                               "conservation"};
-      break;
-    case CheckSelection::history:
-      scenario.check.safety = std::vector<std::string>{};
-      break;
+  if (checks == CheckSelection::history) scenario.check.safety = std::vector<std::string>{};
+  if (checks == CheckSelection::clients) {
+    scenario.check.safety = {"agreement", "validity", "election_safety", "state_machine_safety",
+                             "conservation"};
   }
 }
+
+struct MutationTrial {
+  std::uint64_t events = 0;
+  std::optional<std::uint64_t> failing_seed = {};
+  std::string property = {};
+  // Whether a second run of the failing seed had the same fingerprint.
+  bool replayed = false;
+};
 
 // Runs one trial. A failing seed runs twice, to confirm that it replays.
 MutationTrial run_mutation_trial(const Scenario& base, const Profile& profile,
@@ -40,10 +42,8 @@ MutationTrial run_mutation_trial(const Scenario& base, const Profile& profile,
     scenario.budget.events =
         std::min(scenario.budget.events, std::max(budget, max_events_of_usual_run));
     const RunOutcome outcome = run(scenario, demands_of(scenario));
-    ++trial.runs;
     trial.events += outcome.counters.events;
     if (outcome.verdict != Verdict::violated) continue;
-    trial.found = true;
     trial.failing_seed = seed;
     trial.property = outcome.violations.front().property;
     trial.replayed = run(scenario, demands_of(scenario)).fingerprint == outcome.fingerprint;
@@ -52,20 +52,15 @@ MutationTrial run_mutation_trial(const Scenario& base, const Profile& profile,
   return trial;
 }
 
-std::uint64_t percentile(std::vector<std::uint64_t> values, std::size_t percent) {
-  std::stable_sort(values.begin(), values.end());
-  return values[std::min(values.size() - 1, values.size() * percent / 100)];
-}
-
 // Some trials may miss a rare mutant. With restricted checks, all trials may miss any mutant.
 bool is_as_expected(const MutantResult& result, CheckSelection checks) {
   const MutantInfo& mutant = *result.mutant;
   if (!result.replayed) return false;
-  if (mutant.equivalent) return result.killing_trials == 0;
+  if (mutant.equivalent) return result.killing_seeds.empty();
   if (checks != CheckSelection::all) return true;
   // If most trials find a mutant that is marked as a survivor, the mark is out of date.
   if (mutant.survives) return !result.found_in_most_trials();
-  if (mutant.rarity <= Rarity::e5) return result.killing_trials == result.trials.size();
+  if (mutant.rarity <= Rarity::e5) return result.killing_seeds.size() == result.trials;
   return result.found_in_most_trials();
 }
 
@@ -78,35 +73,33 @@ MutantResult test_mutant(const MutantInfo& mutant, Scenario base,
   if (mutant.equivalent) profile.liveness = 0;
   restrict_checks(options.checks, base);
   const std::uint64_t begin = wall_milliseconds();
-  MutantResult result{&mutant};
-  result.trials.resize(options.trials);
+  std::vector<MutationTrial> trials(options.trials);
   pool.run_all(options.trials, [&](std::size_t i) {
-    result.trials[i] =
+    trials[i] =
         run_mutation_trial(base, profile, 1 + i * seeds_per_trial, options.events_per_trial);
   });
+  MutantResult result{&mutant, options.trials};
   std::vector<std::uint64_t> events;
-  for (const MutationTrial& trial : result.trials) {
+  for (const MutationTrial& trial : trials) {
     events.push_back(trial.events);
-    if (!trial.found) continue;
-    ++result.killing_trials;
+    if (!trial.failing_seed) continue;
+    result.killing_seeds.push_back(*trial.failing_seed);
     ++result.properties[trial.property];
     result.replayed = result.replayed && trial.replayed;
   }
-  result.median_events = percentile(events, 50);
-  result.p95_events = percentile(events, 95);
+  std::sort(events.begin(), events.end());
+  result.median_events = events[events.size() / 2];
+  result.p95_events = events[events.size() * 95 / 100];
   result.milliseconds = wall_milliseconds() - begin;
   result.as_expected = is_as_expected(result, options.checks);
-  const MutationTrial& first = result.trials.front();
-  if (first.found && options.shrink_milliseconds > 0) {
-    const Scenario failing = with_random_faults(base, profile, first.failing_seed);
-    const ShrinkResult shrunk = shrink(failing, run(failing, demands_of(failing)),
-                                       {.budget = {.milliseconds = options.shrink_milliseconds},
-                                        .explain = false,
-                                        .user_scenario = &base},
-                                       pool);
+  if (trials.front().failing_seed && options.shrink_milliseconds > 0) {
+    const Scenario failing = with_random_faults(base, profile, *trials.front().failing_seed);
+    result.shrunk = shrink(failing, run(failing, demands_of(failing)),
+                           {.budget = {.milliseconds = options.shrink_milliseconds},
+                            .explain = false,
+                            .user_scenario = &base},
+                           pool);
     throw_if_cancelled();
-    result.shrunk = {shrunk.before, shrunk.after};
-    result.is_shrunk_completely = shrunk.is_complete();
   }
   return result;
 }

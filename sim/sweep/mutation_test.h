@@ -5,7 +5,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "sim/nemesis/profile.h"
@@ -29,21 +28,11 @@ struct MutationTestOptions {
 };
 
 // A trial runs one seed after another until it finds a violation or has spent its budget.
-struct MutationTrial {
-  bool found = false;
-  std::uint64_t runs = 0;
-  std::uint64_t events = 0;
-  std::uint64_t failing_seed = 0;
-  std::string property = {};
-  // Whether a second run of the failing seed had the same fingerprint.
-  bool replayed = false;
-};
-
 struct MutantResult {
   const MutantInfo* mutant = nullptr;
-  std::vector<MutationTrial> trials = {};
-  // A trial kills the mutant if it finds a violation.
-  std::uint64_t killing_trials = 0;
+  std::uint64_t trials = 0;
+  // A trial kills the mutant if it finds a violation. Each such trial has its seed here.
+  std::vector<std::uint64_t> killing_seeds = {};
   // These percentiles cover all trials, including those that found nothing.
   std::uint64_t median_events = 0;
   std::uint64_t p95_events = 0;
@@ -52,12 +41,10 @@ struct MutantResult {
   std::map<std::string, std::uint64_t> properties = {};
   // Whether every failing seed gave the same run a second time.
   bool replayed = true;
-  // Holds the sizes before and after shrinking.
-  std::optional<std::pair<ScheduleSize, ScheduleSize>> shrunk = {};
-  bool is_shrunk_completely = false;
+  std::optional<ShrinkResult> shrunk = {};
   bool as_expected = false;
 
-  bool found_in_most_trials() const { return 2 * killing_trials > trials.size(); }
+  bool found_in_most_trials() const { return 2 * killing_seeds.size() > trials; }
 };
 
 // Searches for a violation in `base`, the scenario that runs the mutant.

@@ -22,13 +22,12 @@ TEST_CASE("the scenario of every mutant is valid, with and without the mutant") 
     CHECK(ids.insert(mutant.id).second);
     CHECK_FALSE(mutant.source.empty());
     CHECK(mutant.property.empty() == mutant.equivalent);
-    Problems problems;
-    const std::optional<Scenario> wrong = catalogue.with_mutant(mutant, problems);
-    REQUIRE_MESSAGE(wrong.has_value(), problems.to_text());
-    if (mutant.option != "bug") continue;
-    const std::optional<Scenario> right = catalogue.without_mutant(mutant, problems);
-    REQUIRE_MESSAGE(right.has_value(), problems.to_text());
-    CHECK(resolved_json(*wrong) != resolved_json(*right));
+    try {
+      const std::string wrong = resolved_json(catalogue.with_mutant(mutant));
+      if (mutant.option == "bug") CHECK(wrong != resolved_json(catalogue.without_mutant(mutant)));
+    } catch (const InputError& error) {
+      FAIL(error.text);
+    }
   }
 }
 
@@ -70,7 +69,13 @@ TEST_CASE("an error in a catalogue is reported with its position") {
   Problems of_scenario;
   REQUIRE(catalogue.add(R"({ "bugs": [ { "id": "a.b", "source": "c", "property": "d" } ] })",
                         "mine.json", of_scenario));
-  CHECK_FALSE(catalogue.with_mutant(*catalogue.find("a.b"), of_scenario).has_value());
-  CHECK(codes_of(of_scenario) == "unknown_name");
-  CHECK(has_tokens(of_scenario.to_text(), {"\"a.b\"", "\"a\""}));
+  InputError error;
+  try {
+    catalogue.with_mutant(*catalogue.find("a.b"));
+  } catch (const InputError& thrown) {
+    error = thrown;
+  }
+  REQUIRE(error.reports.size() == 1);
+  CHECK(error.reports[0].code == ErrorCode::unknown_name);
+  CHECK(has_tokens(error.text, {"\"a.b\"", "\"a\""}));
 }

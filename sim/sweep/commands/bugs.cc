@@ -1,9 +1,9 @@
 // `ballast bugs`: lists, shows and runs the mutants of the algorithms.
 #include <algorithm>
+#include <set>
 
 #include "sim/base/cancellation.h"
 #include "sim/base/invocation.h"
-#include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/load.h"
@@ -38,32 +38,23 @@ std::string pad_column(std::string text, std::size_t width) {
   return text;
 }
 
-std::string as_seconds(std::uint64_t milliseconds) {
-  return std::to_string(milliseconds / 1000) + "." + std::to_string(milliseconds / 100 % 10) + " s";
-}
-
 std::string mutant_line(const MutantResult& result) {
   const MutantInfo& mutant = *result.mutant;
+  const std::string events = formatted("events {} (p95 {})", with_commas(result.median_events),
+                                       with_commas(result.p95_events));
+  const auto tenths = static_cast<std::int64_t>(result.milliseconds / 100);
+  std::vector<std::string> properties;
+  for (const auto& [property, count] : result.properties) properties.push_back(property);
   std::string text = result.as_expected ? "passed " : "FAILED ";
-  text +=
-      pad_column(mutant.id, id_column_width) +
-      pad_column(std::to_string(result.killing_trials) + "/" + std::to_string(result.trials.size()),
-                 6);
-  text += pad_column(formatted("events {} (p95 {})", with_commas(result.median_events),
-                               with_commas(result.p95_events)),
-                     36) +
-          pad_column(as_seconds(result.milliseconds), 9);
-  std::string properties;
-  for (const auto& [property, count] : result.properties) {
-    properties += (properties.empty() ? "" : " ") + property;
-  }
-  text += properties;
+  text += pad_column(mutant.id, id_column_width);
+  text += pad_column(formatted("{}/{}", result.killing_seeds.size(), result.trials), 6);
+  text += pad_column(events, 36) + pad_column(fixed_point(tenths, 1) + " s", 9);
+  text += joined(properties, " ");
   if (mutant.equivalent) text += "equivalent";
-  if (result.killing_trials > 0 && !result.replayed) text += "; NOT REPLAYED";
-  if (result.shrunk) {
-    text += formatted("; shrunk to {} of {} items", result.shrunk->second.items(),
-                      result.shrunk->first.items());
-    if (!result.is_shrunk_completely) text += ", until time ran out";
+  if (!result.replayed) text += "; NOT REPLAYED";
+  if (const std::optional<ShrinkResult>& shrunk = result.shrunk) {
+    text += formatted("; shrunk to {} of {} items", shrunk->after.items(), shrunk->before.items());
+    if (!shrunk->is_complete()) text += ", until time ran out";
   }
   return text + "\n";
 }
@@ -82,24 +73,20 @@ ResultRow mutant_row(const MutantInfo& mutant) {
 ResultRow mutant_row(const MutantResult& result) {
   ResultRow properties;
   for (const auto& [property, count] : result.properties) properties.push_back({property, count});
-  std::vector<std::uint64_t> seeds;
-  for (const MutationTrial& trial : result.trials) {
-    if (trial.found) seeds.push_back(trial.failing_seed);
-  }
   ResultRow row = mutant_row(*result.mutant);
-  row.insert(row.end(), {{"trials", std::uint64_t{result.trials.size()}},
-                         {"killed", result.killing_trials},
+  row.insert(row.end(), {{"trials", result.trials},
+                         {"killed", std::uint64_t{result.killing_seeds.size()}},
                          {"as_expected", result.as_expected},
                          {"median_events", result.median_events},
                          {"p95_events", result.p95_events},
                          {"milliseconds", result.milliseconds},
                          {"first_properties", object_cell(properties)},
-                         {"seeds", json_cell(to_json(seeds))},
+                         {"seeds", json_cell(to_json(result.killing_seeds))},
                          {"replayed", result.replayed}});
   if (result.shrunk)
-    row.insert(row.end(), {{"items", result.shrunk->first.items()},
-                           {"shrunk_items", result.shrunk->second.items()},
-                           {"shrunk_completely", result.is_shrunk_completely}});
+    row.insert(row.end(), {{"items", result.shrunk->before.items()},
+                           {"shrunk_items", result.shrunk->after.items()},
+                           {"shrunk_completely", result.shrunk->is_complete()}});
   return row;
 }
 
@@ -116,26 +103,11 @@ ExitCode list_mutants(const std::vector<const MutantInfo*>& chosen, Format forma
   return print_text(format == Format::json ? list_cell(rows).json + "\n" : text);
 }
 
-enum class AlgorithmVersion : std::uint8_t { mutated, correct };
-
-// Loads the scenario with or without the mutant. Throws InputError.
-Scenario load_from_catalogue(const BugCatalogue& catalogue, const MutantInfo& mutant,
-                             AlgorithmVersion version) {
-  Problems problems;
-  std::optional<Scenario> scenario = version == AlgorithmVersion::mutated
-                                         ? catalogue.with_mutant(mutant, problems)
-                                         : catalogue.without_mutant(mutant, problems);
-  if (!scenario) throw problems.to_error();
-  return std::move(*scenario);
-}
-
 ExitCode show_mutant_scenarios(const BugCatalogue& catalogue,
                                const std::vector<const MutantInfo*>& chosen) {
   for (const MutantInfo* mutant : chosen) {
-    const Scenario scenario = load_from_catalogue(catalogue, *mutant, AlgorithmVersion::mutated);
-    if (!print(minimal_json(scenario, {mutant->id + ": " + mutant->source}))) {
+    if (!print(minimal_json(catalogue.with_mutant(*mutant), {mutant->id + ": " + mutant->source})))
       return ExitCode::io_error;
-    }
   }
   return ExitCode::held;
 }
@@ -147,7 +119,7 @@ class BugsSession {
 
   ExitCode test_all(const std::vector<const MutantInfo*>& chosen) try {
     for (const MutantInfo* mutant : chosen) {
-      const Scenario scenario = load_from_catalogue(catalogue_, *mutant, AlgorithmVersion::mutated);
+      const Scenario scenario = catalogue_.with_mutant(*mutant);
       const MutantResult result = test_mutant(*mutant, scenario, options_for(*mutant), pool_);
       all_as_expected_ = all_as_expected_ && result.as_expected;
       killed_mutants_ += !mutant->equivalent && result.found_in_most_trials();
@@ -180,14 +152,11 @@ class BugsSession {
 
   // Runs each scenario without its mutant, once however many mutants share it.
   void run_controls(const std::vector<const MutantInfo*>& chosen) {
-    std::vector<std::string> tested_scenarios;
+    std::set<std::string> tested_scenarios;
     for (const MutantInfo* mutant : chosen) {
       const std::string name = mutant->scenario_name();
-      const bool is_done = std::find(tested_scenarios.begin(), tested_scenarios.end(), name) !=
-                           tested_scenarios.end();
-      if (mutant->option != "bug" || is_done) continue;
-      tested_scenarios.push_back(name);
-      const Scenario scenario = load_from_catalogue(catalogue_, *mutant, AlgorithmVersion::correct);
+      if (mutant->option != "bug" || !tested_scenarios.insert(name).second) continue;
+      const Scenario scenario = catalogue_.without_mutant(*mutant);
       const ControlResult control =
           run_control(scenario, command_.control_events, options_for(*mutant), pool_);
       all_as_expected_ = all_as_expected_ && control.false_alarms.empty();
@@ -238,27 +207,23 @@ class BugsSession {
 std::vector<const MutantInfo*> select_mutants(const BugCatalogue& catalogue,
                                               const BugsCommand& command) {
   std::vector<const MutantInfo*> chosen;
+  std::vector<std::string_view> known_ids;
   for (const MutantInfo& mutant : catalogue.mutants()) {
-    const bool named =
-        command.ids.empty() ||
-        std::any_of(command.ids.begin(), command.ids.end(), [&](const auto& id) {
-          return catalogue.find(id) != nullptr ? mutant.id == id : mutant.id.starts_with(id);
-        });
+    const auto selects = [&](const std::string& id) {
+      return catalogue.find(id) != nullptr ? mutant.id == id : mutant.id.starts_with(id);
+    };
+    const bool named = command.ids.empty() || std::ranges::any_of(command.ids, selects);
     if (named && mutant.rarity <= command.max_rarity) chosen.push_back(&mutant);
+    known_ids.push_back(mutant.id);
   }
-  std::string errors;
+  std::vector<std::string> errors;
   for (const std::string& id : command.ids) {
-    const bool known = std::any_of(catalogue.mutants().begin(), catalogue.mutants().end(),
-                                   [&](const auto& mutant) { return mutant.id.starts_with(id); });
-    if (known) continue;
-    std::vector<std::string_view> ids;
-    for (const MutantInfo& mutant : catalogue.mutants()) ids.push_back(mutant.id);
-    const std::string_view suggestion = closest(id, ids);
-    errors += (errors.empty() ? "\"" : "\n\"") + id + "\" is not a known mutant" +
-              (suggestion.empty() ? "; " + own_command("bugs") + "list shows them"
-                                  : "; did you mean " + std::string(suggestion) + "?");
+    if (std::ranges::any_of(known_ids, [&](auto known) { return known.starts_with(id); })) continue;
+    std::string hint = did_you_mean(id, known_ids);
+    if (hint.empty()) hint = "; " + own_command("bugs") + "list shows them";
+    errors.push_back("\"" + id + "\" is not a known mutant" + hint);
   }
-  if (!errors.empty()) throw UsageError{ErrorCode::unknown_name, errors};
+  if (!errors.empty()) throw UsageError{ErrorCode::unknown_name, joined(errors, "\n")};
   return chosen;
 }
 
@@ -267,12 +232,12 @@ BugsCommand read_bugs_options(const Arguments& arguments) {
   constexpr std::uint64_t max_events = 1'000'000'000'000;
   BugsCommand command;
   command.ids = arguments.all("ID");
-  command.test_options.trials =
-      arguments.number("--trials", 1, 1'000'000).value_or(command.test_options.trials);
-  command.test_options.events_per_trial =
-      arguments.number("--budget", 1, max_events).value_or(command.test_options.events_per_trial);
-  command.test_options.checks = arguments.choice("--checks", command.test_options.checks);
-  command.test_options.shrink_milliseconds =
+  MutationTestOptions& test = command.test_options;
+  test.trials = arguments.number("--trials", 1, 1'000'000).value_or(test.trials);
+  test.events_per_trial =
+      arguments.number("--budget", 1, max_events).value_or(test.events_per_trial);
+  test.checks = arguments.choice("--checks", test.checks);
+  test.shrink_milliseconds =
       whole_milliseconds(arguments.duration("--shrink", 1_ms).value_or(Duration{}));
   if (arguments.has("--profile")) command.profile = arguments.text("--profile");
   command.max_rarity = arguments.choice("--up-to", command.max_rarity);

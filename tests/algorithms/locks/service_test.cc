@@ -275,7 +275,7 @@ TEST_CASE("under random faults, cached files are linearizable and watched files 
   const BugCatalogue bugs = built_in_bugs();
   Problems problems;
   const std::string text =
-      resolved_json(*bugs.without_mutant(*bugs.find("lock_service.readers_forgotten"), problems));
+      resolved_json(bugs.without_mutant(*bugs.find("lock_service.readers_forgotten")));
   Profile profile = *find_profile("default");
   std::erase(profile.families, Family::clock);
   std::erase(profile.families, Family::pause);  // some pauses stop the clock
