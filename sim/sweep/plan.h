@@ -33,12 +33,12 @@ struct SweepPlan {
   // Without --out, the result goes to this folder below results/: "raft/sweep-1..100".
   std::string result_folder;
   bool fail_fast = false;
-  bool until_covered = false;
+  bool until_covered = false;  // The sweep stops once every coverage goal has been reached.
   bool expect_violation = false;
   std::uint64_t min_runs = 1;
   // The trace settings apply only when a failure is run again to record it.
   TraceLevel trace = TraceLevel::messages;
-  std::uint64_t trace_cap = 0;
+  std::uint64_t trace_cap = 0;  // See RecordingOptions::trace_cap.
 
   static constexpr auto fields =
       Fields{field("tool", &SweepPlan::tool).needed(),

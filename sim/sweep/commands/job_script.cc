@@ -5,6 +5,7 @@
 
 #include "sim/base/embedded.h"
 #include "sim/base/invocation.h"
+#include "sim/base/text.h"
 #include "sim/command/load.h"
 #include "sim/scenario/programs.h"
 
@@ -13,28 +14,23 @@ namespace {
 
 // Quotes for a shell the options that decide what a shard runs and writes.
 std::string sweep_arguments(const SweepCommand& command, const std::string& seeds) {
+  const SweepPlan& plan = command.plan;
   std::string text;
   for (const std::string& file : command.files) text += shell_quoted(file) + " ";
   text += "--seeds " + seeds + scenario_arguments(command.scenario);
-  for (const GridAxis& axis : command.grid) {
-    std::string values;
-    for (const std::string& value : axis.values) values += (values.empty() ? "" : ",") + value;
-    text += " --vary " + shell_quoted(axis.path + "=" + values);
-  }
+  for (const GridAxis& axis : command.grid)
+    text += " --vary " + shell_quoted(axis.path + "=" + joined(axis.values, ","));
   if (command.time_limit) text += " --for " + to_text(*command.time_limit);
-  if (command.min_runs != 1) text += " --min-runs " + std::to_string(command.min_runs);
+  if (plan.min_runs != 1) text += " --min-runs " + std::to_string(plan.min_runs);
   if (!command.metrics.empty()) text += " --metrics " + shell_quoted(command.metrics);
   if (command.corpus) {
     text += " --corpus " + (command.corpus->empty() ? "none" : shell_quoted(*command.corpus));
   }
-  if (command.expect_violation) text += " --expect violation";
+  if (plan.expect_violation) text += " --expect violation";
   if (command.shrink_milliseconds)
     text += " --shrink " + std::to_string(*command.shrink_milliseconds) + "ms";
-  const SweepCommand defaults;
-  if (command.trace != defaults.trace) text += " --trace " + std::string(name_of(command.trace));
-  if (command.trace_cap != defaults.trace_cap) {
-    text += " --trace-cap " + std::to_string(command.trace_cap);
-  }
+  if (plan.trace != SweepPlan{}.trace) text += formatted(" --trace {}", plan.trace);
+  if (plan.trace_cap != 0) text += formatted(" --trace-cap {}", plan.trace_cap);
   return text;
 }
 
@@ -105,13 +101,13 @@ std::string steps_to_use_action() {
 }  // namespace
 
 std::string job_script(const SweepCommand& command, const LoadedPlan& loaded) {
-  const SweepPlan& plan = loaded.plan;
   // The user has allowed these programs, or the plan would not have loaded.
   const bool has_programs = std::ranges::any_of(
       loaded.cells, [](const CellPlan& each) { return !programs_digest(each.scenario).empty(); });
   const JobScheduler scheduler = *command.emit;
   const auto escaped = [&](const std::string& text) { return escaped_for(scheduler, text); };
-  const std::string out = command.out.empty() ? "results/" + plan.result_folder : command.out;
+  const std::string out =
+      command.out.empty() ? "results/" + loaded.plan.result_folder : command.out;
   const std::string parts_folder = out + ".parts";
   std::string program = own_path();
   // A Makefile cannot quote control characters, so such a path is left to the search in PATH.

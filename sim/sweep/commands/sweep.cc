@@ -82,7 +82,7 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
     for (const Note& note : entry.repro.replacements)
       complain(formatted("ballast sweep: {}: {}\n", visible(entry.file), note.message));
   }
-  if (command.emit) return print(job_script(command, loaded)) ? ExitCode::held : ExitCode::io_error;
+  if (command.emit) return print_text(job_script(command, loaded));
   ResultDirectory directory(
       command.out.empty() ? default_directory(command, loaded.plan) : command.out,
       inputs_of(command, loaded.plan));

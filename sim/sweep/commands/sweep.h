@@ -16,6 +16,8 @@ BALLAST_ENUM(JobScheduler, slurm, parallel, make, github, kubernetes);
 
 // Most members hold the option of the same name, which sweep_spec() describes.
 struct SweepCommand {
+  // This holds the options that a plan stores as they are. load_plan() fills in the rest.
+  SweepPlan plan;
   std::vector<std::string> files;
   // These changes apply to every file. ScenarioOptions::file is unused.
   ScenarioOptions scenario;
@@ -28,7 +30,6 @@ struct SweepCommand {
   // --for limits the wall-clock time of the runs.
   std::optional<Duration> time_limit;
   std::optional<Shard> shard;
-  std::uint64_t min_runs = 1;
   // An empty string disables the corpus. Without a value, tests/corpus is used if it exists.
   std::optional<std::string> corpus;
   bool resume = false;
@@ -36,14 +37,8 @@ struct SweepCommand {
   std::optional<JobScheduler> emit;
   // The script of --emit runs this many shards. Zero selects GitHub's workflow for pull requests.
   std::uint64_t shards = 1;
-  TraceLevel trace = TraceLevel::messages;
-  std::uint64_t trace_cap = 0;  // See RecordingOptions::trace_cap.
   std::string out;
   Format format = Format::text;
-  bool expect_violation = false;
-  bool fail_fast = false;
-  // The sweep stops once every coverage goal has been reached.
-  bool until_covered = false;
   std::optional<std::uint64_t> shrink_milliseconds;  // See SweepRecordOptions.
   std::string metrics;
   bool plot = false;

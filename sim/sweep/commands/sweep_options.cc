@@ -113,12 +113,12 @@ void read_shards(const Arguments& arguments, SweepCommand& command) {
   if (command.plot)
     throw UsageError{ErrorCode::conflict,
                      "--plot needs the whole sweep; merge the shards, and then use ballast plot"};
-  if (command.until_covered) {
+  if (command.plan.until_covered) {
     throw UsageError{
         ErrorCode::conflict,
         "--until-covered does not work with shards: a shard cannot see the goals of the others"};
   }
-  if (command.fail_fast) {
+  if (command.plan.fail_fast) {
     throw UsageError{
         ErrorCode::conflict,
         "--fail-fast does not work with shards: a shard cannot see the failures of the others"};
@@ -128,36 +128,34 @@ void read_shards(const Arguments& arguments, SweepCommand& command) {
 ExitCode execute_sweep(const Arguments& arguments) {
   SweepCommand command;
   for (const std::string& file : arguments.all("FILES")) {
-    if (std::find(command.files.begin(), command.files.end(), file) != command.files.end()) {
+    if (std::ranges::contains(command.files, file))
       throw UsageError{ErrorCode::duplicate, in_quotes(file) + " is named twice"};
-    }
     command.files.push_back(file);
   }
   command.scenario = scenario_options(arguments, "");
   command.consent_flags = consent_arguments(arguments);
   command.jobs = jobs_of(arguments);
   command.time_limit = arguments.duration("--for", Duration{1});
-  command.min_runs =
-      arguments.number("--min-runs", 1, 1'000'000'000'000).value_or(command.min_runs);
+  const std::uint64_t min_runs = arguments.number("--min-runs", 1, 1'000'000'000'000).value_or(1);
   const std::uint64_t default_runs = std::max<std::uint64_t>(
-      command.time_limit ? default_seed_count_with_time_limit : default_seed_count,
-      command.min_runs);
+      command.time_limit ? default_seed_count_with_time_limit : default_seed_count, min_runs);
   command.seeds = seeds_of(arguments, "1.." + std::to_string(default_runs));
-  command.likely_seeds = arguments.has("--seeds") ? command.seeds.size()
-                                                  : std::max(default_seed_count, command.min_runs);
+  command.likely_seeds =
+      arguments.has("--seeds") ? command.seeds.size() : std::max(default_seed_count, min_runs);
   if (const auto time = arguments.duration("--shrink", Duration{})) {
     command.shrink_milliseconds = whole_milliseconds(*time);
   }
   const std::string corpus = arguments.text("--corpus");
   if (!corpus.empty()) command.corpus = corpus == "none" ? "" : corpus;
-  command.fail_fast = arguments.has("--fail-fast");
-  command.until_covered = arguments.has("--until-covered");
+  command.plan.min_runs = min_runs;
+  command.plan.fail_fast = arguments.has("--fail-fast");
+  command.plan.until_covered = arguments.has("--until-covered");
   command.resume = arguments.has("--resume");
   if (arguments.has("--emit")) command.emit = arguments.choice("--emit", JobScheduler{});
-  command.trace = trace_of(arguments);
-  command.trace_cap = trace_cap_of(arguments);
+  command.plan.trace = trace_of(arguments);
+  command.plan.trace_cap = trace_cap_of(arguments);
   command.out = arguments.text("--out");
-  command.expect_violation = expects_violation(arguments);
+  command.plan.expect_violation = expects_violation(arguments);
   command.metrics = arguments.text("--metrics");
   command.plot = arguments.has("--plot");
   command.quiet = arguments.has("--quiet");

@@ -18,7 +18,7 @@ namespace {
 // Builds the plan of a sweep, with a cell for each file at each point of the grid.
 class Planner {
  public:
-  explicit Planner(const SweepCommand& command) : command_(command) {}
+  explicit Planner(const SweepCommand& command) : command_(command) { loaded_.plan = command.plan; }
 
   LoadedPlan make() {
     for (const std::string& file : command_.files) add_file(file);
@@ -35,12 +35,6 @@ class Planner {
     plan.build = build_digest();
     plan.seeds = command_.seeds.text();
     plan.corpus = corpus_directory();
-    plan.fail_fast = command_.fail_fast;
-    plan.until_covered = command_.until_covered;
-    plan.expect_violation = command_.expect_violation;
-    plan.min_runs = command_.min_runs;
-    plan.trace = command_.trace;
-    plan.trace_cap = command_.trace_cap;
     plan.result_folder = result_folder();
     return std::move(loaded_);
   }

@@ -273,7 +273,6 @@ TEST_CASE("every replicated log can carry the cell through a failover") {
 
 TEST_CASE("under random faults, cached files are linearizable and watched files are not") {
   const BugCatalogue bugs = built_in_bugs();
-  Problems problems;
   const std::string text =
       resolved_json(bugs.without_mutant(*bugs.find("lock_service.readers_forgotten")));
   Profile profile = *find_profile("default");
