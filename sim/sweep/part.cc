@@ -6,7 +6,6 @@
 #include "sim/base/escape.h"
 #include "sim/base/read.h"
 #include "sim/base/wide.h"
-#include "sim/measure/metric.h"
 #include "sim/output/files/version.h"
 #include "sim/scenario/json.h"
 
@@ -25,7 +24,7 @@ bool only_changes_scenario(const std::vector<std::string>& words) {
   constexpr std::array options{"--set",     "--until",   "--profile", "--recordings",
                                "--program", "--metrics", "--require"};
   for (std::size_t i = 0; i < words.size(); i += 2) {
-    if (std::count(options.begin(), options.end(), words[i]) == 0) return false;
+    if (!std::ranges::contains(options, words[i])) return false;
   }
   return words.size() % 2 == 0;
 }
@@ -103,30 +102,12 @@ std::optional<SweepPart> read_part(const std::string& text, const std::string& n
       !is_folder_name(part.plan.result_folder.substr(slash + 1))) {
     return refuse("its directory is not inside results/");
   }
-  SeedList seeds;
   try {
-    seeds = SeedList::parse(part.plan.seeds);
+    SeedList::parse(part.plan.seeds);
   } catch (const UsageError&) {
     return refuse("its seeds are unreadable");
   }
   return part;
-}
-
-std::string csv_header(const SweepPlan& plan) {
-  std::string text;
-  if (!plan.is_single_scenario()) {
-    text = "file,";
-    for (const std::string& path : plan.axis_paths) text += csv_field(path) + ",";
-  }
-  return text + run_columns_header(plan);
-}
-
-std::string csv_prefix(const SweepPlan& plan, std::uint64_t cell) {
-  if (plan.is_single_scenario()) return {};
-  const CellSpec& row_cell = plan.cells[static_cast<std::size_t>(cell)];
-  std::string text = csv_field(row_cell.file) + ",";
-  for (const std::string& value : row_cell.values) text += csv_field(value) + ",";
-  return text;
 }
 
 }  // namespace ballast

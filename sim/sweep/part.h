@@ -60,9 +60,4 @@ std::string refusal_of_other_version(const std::string& text);
 std::optional<SweepPart> read_part(const std::string& text, const std::string& name,
                                    Problems& problems);
 
-// The header line of runs.csv, and the columns that identify a row's cell. The prefix is empty or
-// ends in a comma.
-std::string csv_header(const SweepPlan& plan);
-std::string csv_prefix(const SweepPlan& plan, std::uint64_t cell);
-
 }  // namespace ballast

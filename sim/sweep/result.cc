@@ -1,7 +1,6 @@
 #include "sim/sweep/result.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "sim/base/escape.h"
@@ -16,6 +15,17 @@ std::uint64_t fully_judged_runs(const CellTotals& totals) {
   std::uint64_t exempt = 0;
   for (const ClaimTotal& each : totals.claims) exempt = std::max(exempt, each.exempt);
   return totals.conclusive_runs() - std::min(exempt, totals.held);
+}
+
+// Counts the demanded coverage goals that no run with random faults reached. Cells with only
+// hand-written faults are not expected to reach every goal.
+std::size_t missed_goal_count(const SweepPart& part) {
+  std::vector<GoalTotal> goals;
+  for (std::size_t i = 0; i < part.plan.cells.size(); ++i) {
+    if (!part.plan.cells[i].profile.empty()) add_goals(goals, part.totals.cells[i].goals);
+  }
+  return static_cast<std::size_t>(std::ranges::count_if(
+      goals, [](const GoalTotal& goal) { return goal.demanded && goal.is_missed(); }));
 }
 
 }  // namespace
@@ -40,14 +50,14 @@ void SweepResult::add_file(std::size_t first_cell, std::size_t end_cell) {
         claims_of_cell(plan().cells[cell], totals().cells[cell], plan().expect_violation);
     for (CellClaim& each : own) each.cell = cell;
     cell_verdicts_.push_back(verdict_of_all(own));
-    std::ranges::move(own, std::back_inserter(claims));
+    claims.append_range(own);
     expects_violation |= plan().cells[cell].expect == Verdict::violated;
   }
   if (expects_violation) {
     claims.push_back(expect_violation(claims, plan().expect_violation));
     claims.back().cell = first_cell;
   }
-  std::ranges::move(claims, std::back_inserter(claims_));
+  claims_.append_range(claims);
 }
 
 void SweepResult::add_demands_on_sweep() {
@@ -65,7 +75,8 @@ void SweepResult::add_demands_on_sweep() {
                         with_commas(plan().min_runs)));
   }
   if (plan().until_covered) {
-    const std::size_t missed = missed_goal_count();
+    // A sweep of one run is exempt, because no single run reaches every goal.
+    const std::size_t missed = sum_.runs() <= 1 ? 0 : missed_goal_count(part_);
     add(ClaimKind::work, "coverage", "goals_missed",
         missed == 0 ? "" : counted(missed, "coverage goal") + " never reached");
   }
@@ -95,18 +106,6 @@ std::string SweepResult::why_template_is_untested() const {
     if (each.never_finishes() && !is_endless_driver) names.push_back(visible(each.command));
   }
   return names.empty() ? "" : first_few(names) + " never finished";
-}
-
-// A sweep of one run is exempt, because no single run reaches every goal.
-std::size_t SweepResult::missed_goal_count() const {
-  if (sum_.runs() <= 1) return 0;
-  std::vector<GoalTotal> goals;
-  for (std::size_t i = 0; i < plan().cells.size(); ++i) {
-    if (!plan().cells[i].profile.empty()) add_goals(goals, part_.totals.cells[i].goals);
-  }
-  return static_cast<std::size_t>(
-      std::count_if(goals.begin(), goals.end(),
-                    [](const GoalTotal& goal) { return goal.demanded && goal.is_missed(); }));
 }
 
 }  // namespace ballast

@@ -1,7 +1,6 @@
 // Judges a whole sweep from its totals.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,10 +26,6 @@ class SweepResult {
   Verdict verdict() const { return verdict_of_all(claims_); }
   ExitCode exit_code() const { return exit_code_of_all(claims_); }
   Verdict verdict_of_cell(std::size_t cell) const { return cell_verdicts_[cell]; }
-
-  // Counts the demanded coverage goals that no run with random faults reached. Cells with only
-  // hand-written faults are not expected to reach every goal.
-  std::size_t missed_goal_count() const;
 
  private:
   void add_file(std::size_t first_cell, std::size_t end_cell);

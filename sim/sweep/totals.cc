@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/base/escape.h"
 #include "sim/base/text.h"
 #include "sim/output/result.h"
 
@@ -55,13 +56,27 @@ ResultRow run_columns(const SweepPlan& plan, const JudgedRun& run) {
   return all;
 }
 
+std::string cell_columns(const SweepPlan& plan, const std::string& file,
+                         const std::vector<std::string>& axes) {
+  if (plan.is_single_scenario()) return {};
+  std::string text = csv_field(file) + ",";
+  for (const std::string& each : axes) text += csv_field(each) + ",";
+  return text;
+}
+
 }  // namespace
 
 std::string run_columns_line(const SweepPlan& plan, const JudgedRun& run) {
   return csv_line(run_columns(plan, run));
 }
 
-std::string run_columns_header(const SweepPlan& plan) { return csv_heading(run_columns(plan, {})); }
+std::string csv_header(const SweepPlan& plan) {
+  return cell_columns(plan, "file", plan.axis_paths) + csv_heading(run_columns(plan, {}));
+}
+
+std::string csv_prefix(const SweepPlan& plan, std::uint64_t cell) {
+  return cell_columns(plan, plan.cells[cell].file, plan.cells[cell].values);
+}
 
 void SweepTotals::add(const SweepRun& run) {
   const RunRow& row = run.row;
@@ -70,12 +85,16 @@ void SweepTotals::add(const SweepRun& run) {
   repeated += run.repeated;
   if (run.diverged) note_divergence(row);
   if (row.verdict != Verdict::violated) return;
-  if (FailureKind* known = find(row.failure)) {
-    ++known->runs;
-  } else {
-    kinds.push_back({row.failure, row.property, row.fault_kinds, 1, cell, row, {}});
-    kinds.back().known_as = row.known_as;
-  }
+  FailureKind kind{row.failure, row.property, row.fault_kinds, 1, cell, row, {}};
+  kind.known_as = row.known_as;
+  add_kind(std::move(kind));
+}
+
+void SweepTotals::add_kind(FailureKind kind) {
+  FailureKind* known = find(kind.id);
+  if (known == nullptr) return kinds.push_back(std::move(kind));
+  if (kind.first.run < known->first.run) std::swap(*known, kind);
+  known->runs += kind.runs;
 }
 
 FailureKind* SweepTotals::find(const std::string& id) {
@@ -91,19 +110,8 @@ void SweepTotals::add(const SweepTotals& other) {
   repeated += other.repeated;
   diverged += other.diverged;
   keep_earliest(first_diverged, other.first_diverged);
-  for (const FailureKind& kind : other.kinds) {
-    FailureKind* known = find(kind.id);
-    if (known == nullptr) {
-      kinds.push_back(kind);
-      continue;
-    }
-    const std::uint64_t runs = known->runs + kind.runs;
-    if (kind.first.run < known->first.run) *known = kind;
-    known->runs = runs;
-  }
-  std::stable_sort(kinds.begin(), kinds.end(), [](const FailureKind& a, const FailureKind& b) {
-    return a.first.run < b.first.run;
-  });
+  for (const FailureKind& kind : other.kinds) add_kind(kind);
+  std::ranges::stable_sort(kinds, {}, [](const FailureKind& kind) { return kind.first.run; });
   index_by_id_.clear();
 }
 
@@ -125,7 +133,7 @@ std::vector<GoalTotal> SweepTotals::goals() const {
 }
 
 void SweepTotals::join_kinds_by_signature() {
-  if (recorded_kind_count() < kinds.size()) return;
+  if (kinds.size() > max_recorded_kinds) return;
   index_by_id_.clear();
   for (FailureKind& kind : std::exchange(kinds, {})) {
     const auto first = std::ranges::find(kinds, kind.signature, &FailureKind::signature);

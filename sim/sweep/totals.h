@@ -1,9 +1,11 @@
 // The results of a sweep: a line for each run, and totals that can be added across shards.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -22,8 +24,10 @@ struct SweepRun {
   bool diverged = false;
 };
 std::string run_columns_line(const SweepPlan& plan, const JudgedRun& run);
-// The first line of runs.csv, from `seed` on.
-std::string run_columns_header(const SweepPlan& plan);
+// The header line of runs.csv, and the columns that identify a row's cell. The prefix is empty or
+// ends in a comma.
+std::string csv_header(const SweepPlan& plan);
+std::string csv_prefix(const SweepPlan& plan, std::uint64_t cell);
 
 // A distinct failure: all violated runs with one cause. All members but `runs` and `joined_ids`
 // describe the first of these runs. Once that is shrunk, the sentence, the kinds of faults and the
@@ -90,8 +94,8 @@ struct SweepTotals {
   std::vector<GoalTotal> goals() const;
   // Returns the kind with this id, or null.
   FailureKind* find(const std::string& id);
-  std::size_t recorded_kind_count() const {
-    return kinds.size() < max_recorded_kinds ? kinds.size() : max_recorded_kinds;
+  auto recorded_kinds(this auto& self) {
+    return std::span(self.kinds).first(std::min(self.kinds.size(), max_recorded_kinds));
   }
 
   static constexpr auto fields = Fields{
@@ -101,6 +105,8 @@ struct SweepTotals {
       field("first_diverged", &SweepTotals::first_diverged).needed()};
 
  private:
+  void add_kind(FailureKind kind);
+
   // find() extends this index of `kinds` lazily. Code that reorders `kinds` must clear it.
   std::map<std::string, std::size_t> index_by_id_;
 };

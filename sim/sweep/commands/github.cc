@@ -40,7 +40,7 @@ std::string github_annotations(const SweepResult& result) {
     }
   }
   for (const FailureKind& kind : result.totals().kinds) {
-    const CellSpec& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
+    const CellSpec& cell = result.plan().cells[kind.cell];
     if (!files_with_new_violations.contains(cell.file)) continue;
     if (annotation_count++ >= max_annotations) break;
     text += annotation(cell.file, kind.property + " after " + kind.fault_kinds,

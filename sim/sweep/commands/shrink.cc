@@ -156,14 +156,14 @@ ExitCode execute_shrink(const Arguments& arguments) {
              ")\n");
     return ExitCode::inconclusive;
   }
+  const std::string& property = outcome.violations.front().property;
   if (given.repro && !compare(*given.repro, outcome).same_violation) {
     complain(formatted("ballast shrink: not reproduced: it should violate {}, but violates {}\n",
-                       given.repro->property, outcome.violations.front().property));
+                       given.repro->property, property));
     return ExitCode::diverged;
   }
   const std::string out = arguments.text("--out");
   const std::string path_stem = output_path_stem(path, out, !given.repro);
-  const std::string& property = outcome.violations.front().property;
   for (const OutputFile& file : output_files(path_stem, out, property, {}, {})) {
     check_output(file, {path});
   }
@@ -179,8 +179,8 @@ ExitCode execute_shrink(const Arguments& arguments) {
     return shrunk.ended == ShrinkEnd::interrupted ? ExitCode::interrupted : ExitCode::inconclusive;
   }
   if (!shrunk.reproduced) {
-    complain("ballast shrink: a replay with the recorded faults does not violate " +
-             outcome.violations.front().property + "\n");
+    complain("ballast shrink: a replay with the recorded faults does not violate " + property +
+             "\n");
     return ExitCode::diverged;
   }
   const auto [files, page] = files_and_page(shrunk, given, path, path_stem);
@@ -194,7 +194,7 @@ ExitCode execute_shrink(const Arguments& arguments) {
   if (format_of(arguments) == Format::text && !print(files.scenario + "\n"))
     return ExitCode::io_error;
   Result result = shrink_result(shrunk, files.id, path_stem, consent_arguments(arguments));
-  std::ranges::copy(given.replacements, std::back_inserter(result.notes));
+  result.notes.append_range(given.replacements);
   return show_result(result, arguments, is_interrupted() ? ExitCode::interrupted : ExitCode::held);
 }
 

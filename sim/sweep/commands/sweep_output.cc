@@ -1,7 +1,5 @@
 #include "sim/sweep/commands/sweep_output.h"
 
-#include <algorithm>
-
 #include "sim/base/invocation.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
@@ -69,7 +67,7 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
   lines.push_back({"runs", SeedList::parse(result.plan().seeds).single_seed_hint()});
   lines.push_back({"completed", early_stop_text(result.part())});
   lines.push_back({"exercised", exercised_text(sum)});
-  std::ranges::move(tally_lines(sum.tallies), std::back_inserter(lines));
+  lines.append_range(tally_lines(sum.tallies));
   // A scenario's own faults do not aim at the goals, so missing some of them is no news.
   const bool lists_missed = result.plan().has_random_faults() || result.plan().until_covered;
   if (result.plan().reports_coverage()) add_coverage(sum, lists_missed, lines);
@@ -90,11 +88,6 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
   return lines;
 }
 
-std::string sweep_headline(const SweepResult& result) {
-  return joined(
-      {formatted("{}  {}", verdict_word(result), headline_claim(result)), standing_of(result)});
-}
-
 std::vector<ResultLine> failure_lines(const SweepResult& result, const std::string& result_path,
                                       const std::string& consent_flags) {
   const SweepPlan& plan = result.plan();
@@ -105,8 +98,8 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
     lines.push_back({.label = "", .text = text, .is_verbatim = true});
   };
   add_line(safe_cells_sentence(result));
-  for (const FailureKind& kind : std::span(totals.kinds).first(totals.recorded_kind_count())) {
-    const CellSpec& cell = plan.cells[static_cast<std::size_t>(kind.cell)];
+  for (const FailureKind& kind : totals.recorded_kinds()) {
+    const CellSpec& cell = plan.cells[kind.cell];
     add_line(formatted("{} after {}", kind.property, kind.fault_kinds));
     add_line(formatted("  {}, first {}seed {}", failure_share_text(kind, result),
                        plan.is_single_scenario() ? "" : visible(cell_label(plan, cell)) + ", ",
@@ -132,9 +125,9 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
         "when fixed: {}{}", fixed_command(folder, plan.corpus.empty() ? usual_corpus : plan.corpus),
         consent_flags));
   }
-  if (totals.recorded_kind_count() < totals.kinds.size()) {
+  if (const std::size_t more = totals.kinds.size() - totals.recorded_kinds().size(); more > 0) {
     add_line(formatted("and {} of failure, not recorded; runs.csv has their seeds",
-                       counted(totals.kinds.size() - totals.recorded_kind_count(), "more kind")));
+                       counted(more, "more kind")));
   }
   for (const Note& each : reservations(result)) add_line(visible(each.message));
   return lines;
@@ -169,7 +162,7 @@ Result sweep_result(const SweepResult& sweep, const std::string& result_path, bo
                     const std::string& consent_flags) {
   const SweepPlan& plan = sweep.plan();
   Result result{
-      .headline = sweep_headline(sweep),
+      .headline = verdict_word(sweep) + "  " + joined({headline_claim(sweep), standing_of(sweep)}),
       .verdict = sweep.verdict(),
       .explanation = failure_lines(sweep, result_path, consent_flags),
       .next = {{"results", visible(result_path)}, {"page", visible(result_path) + "/report.html"}}};

@@ -1,9 +1,8 @@
 #include "sim/sweep/results/files.h"
 
-#include <algorithm>
-
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
+#include "sim/output/grid_table.h"
 #include "sim/output/page/page.h"
 #include "sim/output/record/series.h"
 #include "sim/output/tallies.h"
@@ -25,10 +24,10 @@ std::vector<ResultRow> failure_rows(const SweepResult& result) {
     return result.plan().is_grid() ? ResultCell() : ResultCell(bound);
   };
   for (const FailureKind& kind : result.totals().kinds) {
-    const CellSpec& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
+    const CellSpec& cell = result.plan().cells[kind.cell];
     const Interval interval = failure_probability(kind.runs, result.sum().conclusive_runs());
     const bool is_recorded =
-        rows.size() < result.totals().recorded_kind_count() && !kind.is_recording_interrupted;
+        rows.size() < SweepTotals::max_recorded_kinds && !kind.is_recording_interrupted;
     rows.push_back({{"id", kind.id},
                     {"property", kind.property},
                     {"code", kind.first.code},
@@ -46,6 +45,66 @@ std::vector<ResultRow> failure_rows(const SweepResult& result) {
                     {"directory", is_recorded ? failure_folder(kind) : ResultCell()}});
   }
   return rows;
+}
+
+// Returns the successful requests per second, rounded to one decimal.
+ResultCell throughput_cell(const Requests& requests) {
+  const std::int64_t tenths = static_cast<std::int64_t>(requests.throughput.milli() + 50) / 100;
+  return number_cell(fixed_point(tenths, 1));
+}
+
+// Returns a column for each metric of the plan.
+ResultRow metric_columns(const SweepResult& result, std::size_t index) {
+  const SweepPlan& plan = result.plan();
+  const CellTotals& cell = result.totals().cells[index];
+  ResultRow row = span_columns(plan.cells[index]);
+  for (std::size_t i = 0; i < plan.metrics.size(); ++i) {
+    const Metric& metric = plan.metrics[i];
+    row.push_back(
+        {metric.key(), estimate_cell(metric.unit, cell.metrics.estimate(plan.metrics, i))});
+  }
+  return row;
+}
+
+// Returns grid.csv, which has a row for each cell.
+std::string grid_csv(const SweepResult& result) {
+  const SweepPlan& plan = result.plan();
+  ResultTable table;
+  for (std::size_t i = 0; i < plan.cells.size(); ++i) {
+    const CellSpec& cell = plan.cells[i];
+    const CellTotals& sum = result.totals().cells[i];
+    const Requests& requests = sum.metrics.requests;
+    const Interval rate = failure_probability(sum.violated, sum.conclusive_runs());
+    const auto recovery = [&](Ratio share) {
+      return sum.recoveries.count() == 0 ? ResultCell() : sum.recoveries.quantile(share);
+    };
+    ResultRow row{{"cell", std::uint64_t{i + 1}}, {"file", cell.file}};
+    for (std::size_t k = 0; k < plan.axis_paths.size(); ++k)
+      row.push_back({plan.axis_paths[k], cell.values[k]});
+    row.insert(row.end(), {{"runs", sum.runs()},
+                           {"held", sum.held},
+                           {"violated", sum.violated},
+                           {"inconclusive", sum.inconclusive},
+                           {"missed", sum.runs_missing_bound},
+                           {"failure_at_least", number_cell(decimal(rate.low, Bound::lower))},
+                           {"failure_at_most", number_cell(decimal(rate.high, Bound::upper))},
+                           {"events", sum.events},
+                           {"sim_ns", sum.sim_ns},
+                           {"ok", sum.ok_operations},
+                           {"failed_share", share_cell(requests.failed, requests.count())},
+                           {"open_share", share_cell(sum.open_operations, sum.invoked_operations)},
+                           {"ok_per_second", throughput_cell(requests)},
+                           {"crashes", sum.crashes},
+                           {"dropped", sum.dropped_messages},
+                           {"faults", sum.fired_fault_count},
+                           {"recovered", sum.recoveries.count()},
+                           {"recovery_p50_ns", recovery({1, 2})},
+                           {"recovery_p99_ns", recovery({99, 100})},
+                           {"digest", cell.digest}});
+    row.append_range(metric_columns(result, i));
+    table.rows.push_back(std::move(row));
+  }
+  return table_csv(table);
 }
 
 std::string tallies_md(const ProgramTallies& tallies) {
@@ -70,10 +129,9 @@ std::string goals_md(const SweepResult& result) {
 }
 
 std::string failures_md(const SweepResult& result) {
-  const SweepTotals& totals = result.totals();
   std::string text;
-  for (const FailureKind& kind : std::span(totals.kinds).first(totals.recorded_kind_count())) {
-    const CellSpec& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
+  for (const FailureKind& kind : result.totals().recorded_kinds()) {
+    const CellSpec& cell = result.plan().cells[kind.cell];
     text += formatted("\n### {} after {}\n\n{}. {}\n\n", markdown(kind.property),
                       markdown(kind.fault_kinds), failure_share_text(kind, result),
                       markdown(kind.first.sentence));
@@ -111,7 +169,7 @@ std::string sweep_json(const SweepResult& result) {
                   {"arguments", replay_arguments(cell)},
                   {"digest", cell.digest},
                   {"expected", json_cell(to_json(cell.expect))}};
-    std::ranges::move(metric_columns(result, cells.size()), std::back_inserter(row));
+    row.append_range(metric_columns(result, cells.size()));
     cells.push_back(std::move(row));
   }
   const ResultRow recovery{{"runs", sum.recoveries.count()},
@@ -163,8 +221,6 @@ std::string sweep_json(const SweepResult& result) {
                    {"corpus", json_cell(to_json(result.part().corpus))}});
 }
 
-std::string grid_csv(const SweepResult& result) { return table_csv(cell_data(result)); }
-
 std::string sweep_md(const SweepResult& result) {
   std::string text = formatted("## {}: {}\n\n", verdict_word(result),
                                markdown(joined({headline_claim(result), standing_of(result)})));
@@ -190,8 +246,7 @@ std::string sweep_md(const SweepResult& result) {
                    result.plan().seeds, exercised_text(result.sum()));
 }
 
-void write_sweep(const SweepResult& result, const std::string& resolved_scenario_json,
-                 const ResultDirectory& directory) {
+void write_sweep(const SweepResult& result, const ResultDirectory& directory) {
   const std::string summary = sweep_json(result);
   const std::string grid = grid_csv(result);
   directory.write("summary.json", summary);
@@ -207,8 +262,6 @@ void write_sweep(const SweepResult& result, const std::string& resolved_scenario
   };
   write_histogram(result, "latency.csv", latency_columns, latencies, directory);
   write_histogram(result, "elections.csv", histogram_columns, elections, directory);
-  if (!resolved_scenario_json.empty())
-    directory.write("scenario.resolved.json", resolved_scenario_json);
 }
 
 }  // namespace ballast

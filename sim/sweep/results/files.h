@@ -11,17 +11,13 @@ namespace ballast {
 
 // Returns summary.json.
 std::string sweep_json(const SweepResult& result);
-// Returns grid.csv, which has a row for each cell.
-std::string grid_csv(const SweepResult& result);
 // Returns summary.md, which suits the page of a CI job.
 std::string sweep_md(const SweepResult& result);
 // Returns junit.xml, which has a test case for each cell and each corpus entry. Too few runs, or a
 // run that differs when it is repeated, add a failing case.
 std::string junit_xml(const SweepResult& result);
 
-// Writes these four files, report.html, the histograms, and scenario.resolved.json unless
-// `resolved_scenario_json` is empty.
-void write_sweep(const SweepResult& result, const std::string& resolved_scenario_json,
-                 const ResultDirectory& directory);
+// Writes these three files, grid.csv, report.html and the histograms.
+void write_sweep(const SweepResult& result, const ResultDirectory& directory);
 
 }  // namespace ballast

@@ -1,7 +1,7 @@
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
+#include "sim/output/grid_table.h"
 #include "sim/sweep/results/files.h"
-#include "sim/sweep/results/phrases.h"
 
 namespace ballast {
 namespace {
@@ -12,6 +12,13 @@ std::string_view element_of(const CellClaim& claim) {
   if (claim.state == ClaimState::idle) return "skipped";
   if (claim.passes()) return "";
   return claim.is_open() ? "error" : "failure";
+}
+
+// Returns the file and the cell to which a claim belongs, or "corpus" or "sweep".
+std::string subject_of(const CellClaim& claim, const SweepPlan& plan) {
+  if (!claim.cell) return claim.kind == ClaimKind::kept_failure ? "corpus" : "sweep";
+  const CellSpec& cell = plan.cells[*claim.cell];
+  return joined({cell.file, grid_label(plan.axis_names, cell.values)}, " ");
 }
 
 std::string case_xml(const CellClaim& claim, const SweepPlan& plan) {

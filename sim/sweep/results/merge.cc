@@ -173,8 +173,7 @@ std::optional<Note> join_rows(const std::vector<FoundPart>& parts,
 // Copies each failure from the part with its earliest run. Returns the first problem, if any.
 std::optional<Note> copy_failures(const std::vector<FoundPart>& parts, const SweepTotals& totals,
                                   const ResultDirectory& directory) {
-  for (std::size_t i = 0; i < totals.recorded_kind_count(); ++i) {
-    const FailureKind& kind = totals.kinds[i];
+  for (const FailureKind& kind : totals.recorded_kinds()) {
     for (const FoundPart& each : parts) {
       for (const FailureKind& theirs : each.part.totals.kinds) {
         if (theirs.id != kind.id || theirs.first.run != kind.first.run) continue;
@@ -226,7 +225,7 @@ std::optional<Note> write_merged(const std::vector<FoundPart>& parts, const Swee
                                  const ResultDirectory& directory) {
   if (auto problem = join_rows(parts, directory)) return problem;
   if (auto problem = copy_failures(parts, whole.totals, directory)) return problem;
-  write_sweep(SweepResult(whole), "", directory);
+  write_sweep(SweepResult(whole), directory);
   if (whole.plan.is_single_scenario()) {
     directory.copy((fs::path(parts.front().folder) / "scenario.resolved.json").string(),
                    "scenario.resolved.json");

@@ -106,8 +106,7 @@ void mention_undecided_checks(const SweepResult& result, std::vector<Note>& note
   for (std::size_t i = 0; i < plan.cells.size(); ++i) {
     const CellTotals& cell = result.totals().cells[i];
     for (const UndecidedTotal& each : cell.undecided_checks) {
-      if (each.runs < cell.runs() || mentioned.contains(each.name)) continue;
-      mentioned.insert(each.name);
+      if (each.runs < cell.runs() || !mentioned.insert(each.name).second) continue;
       notes.push_back(
           Note("check_never_decided", formatted("no run checked {}; seed {}: {}", each.name,
                                                 each.first.seed, each.first.sentence))
@@ -241,6 +240,10 @@ std::string place_of(const ExampleRun& run, const SweepPlan& plan) {
                  formatted("seed {}", run.seed)});
 }
 
+bool ends_with_backlog(const CellTotals& cell) {
+  return is_backlog(cell.open_operations, cell.invoked_operations);
+}
+
 // Counts the runs that did not simply hold, and tells of a backlog.
 std::string remark_on(const CellTotals& cell) {
   const auto count = [](std::uint64_t runs, std::string_view what) {
@@ -248,7 +251,7 @@ std::string remark_on(const CellTotals& cell) {
   };
   return joined({count(cell.violated, "violated"), count(cell.runs_missing_bound, "missed"),
                  count(cell.inconclusive, "inconclusive"),
-                 is_backlog(cell.open_operations, cell.invoked_operations)
+                 ends_with_backlog(cell)
                      ? share_text(cell.open_operations, cell.invoked_operations) + " open"
                      : ""});
 }
@@ -289,12 +292,6 @@ GridTable grid_of(const SweepResult& result) {
           plan.metrics, index_of(plan.metrics, metric.name)));
   }
   return grid;
-}
-
-// Returns the successful requests per second, rounded to one decimal.
-ResultCell throughput_cell(const Requests& requests) {
-  const std::int64_t tenths = static_cast<std::int64_t>(requests.throughput.milli() + 50) / 100;
-  return number_cell(fixed_point(tenths, 1));
 }
 
 // The line on the faults says so if they are random.
@@ -355,12 +352,6 @@ std::string standing_of(const SweepResult& result) {
   if (code == ExitCode::held) return result.verdict() == Verdict::held ? "" : "as expected";
   return leads_with_missed_bound(result) || code == exit_code(result.verdict()) ? ""
                                                                                 : "NOT AS EXPECTED";
-}
-
-std::string subject_of(const CellClaim& claim, const SweepPlan& plan) {
-  if (!claim.cell) return claim.kind == ClaimKind::kept_failure ? "corpus" : "sweep";
-  const CellSpec& cell = plan.cells[*claim.cell];
-  return joined({cell.file, grid_label(plan.axis_names, cell.values)}, " ");
 }
 
 bool is_counted_violation(const CellClaim& claim) {
@@ -542,69 +533,14 @@ ResultTable outage_table(const CellTotals& totals) {
   return table;
 }
 
-ResultRow metric_columns(const SweepResult& result, std::size_t index) {
-  const SweepPlan& plan = result.plan();
-  const CellTotals& cell = result.totals().cells[index];
-  ResultRow row = span_columns(plan.cells[index]);
-  for (std::size_t i = 0; i < plan.metrics.size(); ++i) {
-    const Metric& metric = plan.metrics[i];
-    row.push_back(
-        {metric.key(), estimate_cell(metric.unit, cell.metrics.estimate(plan.metrics, i))});
-  }
-  return row;
-}
-
-ResultTable cell_data(const SweepResult& result) {
-  const SweepPlan& plan = result.plan();
-  ResultTable table;
-  for (std::size_t i = 0; i < plan.cells.size(); ++i) {
-    const CellSpec& cell = plan.cells[i];
-    const CellTotals& sum = result.totals().cells[i];
-    const Requests& requests = sum.metrics.requests;
-    const Interval rate = failure_probability(sum.violated, sum.conclusive_runs());
-    const auto recovery = [&](Ratio share) {
-      return sum.recoveries.count() == 0 ? ResultCell() : sum.recoveries.quantile(share);
-    };
-    ResultRow row{{"cell", std::uint64_t{i + 1}}, {"file", cell.file}};
-    for (std::size_t k = 0; k < plan.axis_paths.size(); ++k)
-      row.push_back({plan.axis_paths[k], cell.values[k]});
-    row.insert(row.end(), {{"runs", sum.runs()},
-                           {"held", sum.held},
-                           {"violated", sum.violated},
-                           {"inconclusive", sum.inconclusive},
-                           {"missed", sum.runs_missing_bound},
-                           {"failure_at_least", number_cell(decimal(rate.low, Bound::lower))},
-                           {"failure_at_most", number_cell(decimal(rate.high, Bound::upper))},
-                           {"events", sum.events},
-                           {"sim_ns", sum.sim_ns},
-                           {"ok", sum.ok_operations},
-                           {"failed_share", share_cell(requests.failed, requests.count())},
-                           {"open_share", share_cell(sum.open_operations, sum.invoked_operations)},
-                           {"ok_per_second", throughput_cell(requests)},
-                           {"crashes", sum.crashes},
-                           {"dropped", sum.dropped_messages},
-                           {"faults", sum.fired_fault_count},
-                           {"recovered", sum.recoveries.count()},
-                           {"recovery_p50_ns", recovery({1, 2})},
-                           {"recovery_p99_ns", recovery({99, 100})},
-                           {"digest", cell.digest}});
-    std::ranges::move(metric_columns(result, i), std::back_inserter(row));
-    table.rows.push_back(std::move(row));
-  }
-  return table;
-}
-
 ResultTable cell_table(const SweepResult& result, std::optional<std::size_t> full_rows) {
   const GridTable grid = grid_of(result);
   ResultTable table =
       full_rows ? grid.in_full(*full_rows, "grid.csv") : grid.for_terminal("grid.csv");
-  const bool has_backlog = std::ranges::any_of(result.totals().cells, [](const CellTotals& cell) {
-    return is_backlog(cell.open_operations, cell.invoked_operations);
-  });
   if (result.sum().metrics.requests.failed > 0 &&
       std::ranges::any_of(grid.metrics, &Metric::is_latency))
     table.footnotes.emplace_back(failures_count);
-  if (has_backlog)
+  if (std::ranges::any_of(result.totals().cells, ends_with_backlog))
     table.footnotes.emplace_back(
         "the latencies omit most open requests; a large share of them is a sign of overload");
   if (!grid.metrics.empty()) add_span(result.plan(), table);

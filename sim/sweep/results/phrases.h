@@ -21,8 +21,6 @@ std::string headline_claim(const SweepResult& result);
 // Returns the words that follow a headline whose first word alone would mislead about the exit
 // code, such as "as expected". It is empty if there is no need.
 std::string standing_of(const SweepResult& result);
-// Returns the file and the cell to which a claim belongs, or "corpus" or "sweep".
-std::string subject_of(const CellClaim& claim, const SweepPlan& plan);
 // Whether SweepTotals::kinds has the failure that has broken this claim.
 bool is_counted_violation(const CellClaim& claim);
 // Whether a claim lacks runs in a cell with violations, which end their runs early.
@@ -52,8 +50,6 @@ std::string outage_sentence(const SweepResult& result);
 // Returns a histogram of the longest outage of each run, without its empty buckets.
 ResultTable outage_table(const CellTotals& totals);
 
-// Returns the rows of grid.csv.
-ResultTable cell_data(const SweepResult& result);
 // Returns the cells for people, with the metrics that were asked for or else the usual ones. The
 // table fits a terminal, or with `full_rows` has a row for each of so many cells.
 ResultTable cell_table(const SweepResult& result, std::optional<std::size_t> full_rows = {});
@@ -61,8 +57,6 @@ ResultTable cell_table(const SweepResult& result, std::optional<std::size_t> ful
 // for them, it omits pooled metrics and uneventful values, such as zero lost writes. A grid
 // that asks for metrics gets no rows, because cell_table() has them.
 ResultTable metric_table(const SweepResult& result, std::size_t max_cells);
-// Returns a column for each metric of the plan.
-ResultRow metric_columns(const SweepResult& result, std::size_t index);
 // Says how far a sweep came and why it stopped: "40 of 100: time ran out". Returns an empty string
 // if it ended because all runs were done.
 std::string early_stop_text(const SweepPart& part);

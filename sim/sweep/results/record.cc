@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <span>
 
 #include "sim/base/cancellation.h"
 #include "sim/base/text.h"
@@ -100,7 +99,7 @@ std::optional<FailingSeed> record_failure(const LoadedPlan& loaded, const Failur
 void write_failures(const LoadedPlan& loaded, SweepTotals& totals,
                     const SweepRecordOptions& options, const std::string& manifest,
                     WorkerPool& pool, const ResultDirectory& directory) {
-  for (FailureKind& kind : std::span(totals.kinds).first(totals.recorded_kind_count())) {
+  for (FailureKind& kind : totals.recorded_kinds()) {
     const std::optional<FailingSeed> failing = record_failure(loaded, kind, directory);
     kind.is_recording_interrupted = !failing;
     if (!failing) continue;
@@ -118,10 +117,6 @@ void write_failures(const LoadedPlan& loaded, SweepTotals& totals,
     if (!shrink_failure(kind, loaded, scenario, recorded, options, pool, directory))
       totals.note_divergence(kind.first);
   }
-}
-
-std::string resolved_scenario(const LoadedPlan& loaded) {
-  return loaded.plan.is_single_scenario() ? resolved_json(loaded.cells[0].scenario) : "";
 }
 
 SweepPart new_part(const LoadedPlan& loaded, const Shard& shard) {
@@ -159,17 +154,17 @@ SweepPart write_result(const LoadedPlan& loaded, SweepPart& part, const SweepRec
     part.complete = final_part.complete = false;
     directory.replace(part_file, part_json(part));
   }
+  if (loaded.plan.is_single_scenario())
+    directory.write("scenario.resolved.json", resolved_json(loaded.cells[0].scenario));
   if (!options.shard) {
     final_part.totals.join_kinds_by_signature();
     for (const FailureKind& kind : final_part.totals.kinds) {
       for (const std::string& id : kind.joined_ids)
         std::filesystem::remove_all(directory.place("failures/" + id));
     }
-    write_sweep(SweepResult(final_part), resolved_scenario(loaded), directory);
-  } else {
-    if (loaded.plan.is_single_scenario())
-      directory.write("scenario.resolved.json", resolved_scenario(loaded));
-    if (part.complete) directory.replace(part_file, part_json(final_part));
+    write_sweep(SweepResult(final_part), directory);
+  } else if (part.complete) {
+    directory.replace(part_file, part_json(final_part));
   }
   if (part.ended == SweepEnd::interrupted && !was_interrupted(directory.path()))
     directory.keep_previous();

@@ -6,6 +6,7 @@
 #include "sim/base/cancellation.h"
 #include "sim/base/escape.h"
 #include "sim/base/invocation.h"
+#include "sim/base/text.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/story/fault_wording.h"
 #include "sim/output/story/story.h"
@@ -86,11 +87,8 @@ std::string to_text(const Ablation& ablation) {
     case Ablation::Answer::violated:
       break;
   }
-  std::string text = "still violated";
-  for (std::size_t i = 0; i < ablation.redundant_with.size(); ++i) {
-    text += (i == 0 ? ", but not without " : " or ") + ablation.redundant_with[i];
-  }
-  return text;
+  if (ablation.redundant_with.empty()) return "still violated";
+  return "still violated, but not without " + joined(ablation.redundant_with, " or ");
 }
 
 std::string schedule_text(const ShrinkResult& shrunk) {
