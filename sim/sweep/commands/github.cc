@@ -22,7 +22,9 @@ std::string annotation(const std::string& file, const std::string& title,
 
 }  // namespace
 
-std::string github_annotations(const SweepResult& result) {
+bool print_github_annotations(const SweepResult& result) {
+  const char* on_github = std::getenv("GITHUB_ACTIONS");
+  if (on_github == nullptr || std::string_view(on_github) != "true") return true;
   std::string text;
   std::size_t annotation_count = 0;
   std::set<std::string> files_with_new_violations;
@@ -48,12 +50,7 @@ std::string github_annotations(const SweepResult& result) {
                            (kind.shrunk_schedule.empty() ? "" : "Before shrinking:\n") +
                            run_command(cell, kind.first.seed, kind.first.variant));
   }
-  return text;
-}
-
-bool on_github() {
-  const char* value = std::getenv("GITHUB_ACTIONS");
-  return value != nullptr && std::string_view(value) == "true";
+  return print_commands(text);
 }
 
 void add_step_summary(const std::string& markdown) {

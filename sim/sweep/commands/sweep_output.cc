@@ -218,9 +218,7 @@ ExitCode show_sweep(const SweepResult& result, const std::string& path, Format f
   add_step_summary(sweep_md(result));
   if (!print(text)) return ExitCode::io_error;
   // Annotations would corrupt JSON output.
-  if (on_github() && format == Format::text && !print_commands(github_annotations(result))) {
-    return ExitCode::io_error;
-  }
+  if (format == Format::text && !print_github_annotations(result)) return ExitCode::io_error;
   return result.exit_code() == ExitCode::held ? plot_code : result.exit_code();
 }
 

@@ -15,7 +15,7 @@ std::string_view element_of(const CellClaim& claim) {
 }
 
 // Returns the file and the cell to which a claim belongs, or "corpus" or "sweep".
-std::string subject_of(const CellClaim& claim, const SweepPlan& plan) {
+std::string junit_class_of(const CellClaim& claim, const SweepPlan& plan) {
   if (!claim.cell) return claim.kind == ClaimKind::kept_failure ? "corpus" : "sweep";
   const CellSpec& cell = plan.cells[*claim.cell];
   return joined({cell.file, grid_label(plan.axis_names, cell.values)}, " ");
@@ -24,7 +24,7 @@ std::string subject_of(const CellClaim& claim, const SweepPlan& plan) {
 std::string case_xml(const CellClaim& claim, const SweepPlan& plan) {
   const std::string_view element = element_of(claim);
   const std::string start = formatted("  <testcase classname=\"{}\" name=\"{}\"",
-                                      xml(subject_of(claim, plan)), xml(claim.title()));
+                                      xml(junit_class_of(claim, plan)), xml(claim.title()));
   if (element.empty()) return start + "/>\n";
   return formatted("{}>\n   <{} message=\"{}\">{}</{}>\n  </testcase>\n", start, element,
                    xml(claim.why->message), xml(claim.command), element);

@@ -7,6 +7,7 @@
 #include "sim/base/escape.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
+#include "sim/measure/latency.h"
 #include "sim/output/grid_table.h"
 #include "sim/run/liveness/liveness.h"
 #include "sim/run/program_notes.h"
