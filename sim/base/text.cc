@@ -155,6 +155,10 @@ std::string fixed_point(std::int64_t value, int decimals) {
   return (value < 0 ? "-" : "") + decimal(magnitude(value), decimals, decimals);
 }
 
+std::string short_fixed_point(std::int64_t value, int decimals) {
+  return (value < 0 ? "-" : "") + decimal(magnitude(value), decimals, 0);
+}
+
 std::size_t edit_distance(std::string_view a, std::string_view b) {
   std::vector<std::vector<std::size_t>> d(a.size() + 1, std::vector<std::size_t>(b.size() + 1));
   for (std::size_t i = 0; i <= a.size(); ++i) d[i][0] = i;

@@ -65,6 +65,8 @@ std::string first_few(const std::vector<std::string>& items, std::size_t most = 
 // value / 10^decimals as a decimal with exactly that many decimals: fixed_point(12345, 3) is
 // "12.345".
 std::string fixed_point(std::int64_t value, int decimals);
+// The same without zeros at the end of the decimals: "12.3" for 12300 and 3, and "12" for 12000.
+std::string short_fixed_point(std::int64_t value, int decimals);
 
 // The number of single-letter insertions, deletions, substitutions and swaps of neighbours that
 // turn one word into the other.

@@ -75,13 +75,6 @@ std::optional<Quantity> parse_quantity(std::string_view text) {
   return quantity;
 }
 
-std::string decimal_text(WideSigned digits, int decimals) {
-  std::string text = fixed_point(static_cast<std::int64_t>(digits), decimals);
-  if (decimals > 0) text.erase(text.find_last_not_of('0') + 1);
-  if (text.back() == '.') text.pop_back();
-  return text;
-}
-
 // Holds a range as integers, so that stepping is exact. For example, "0:0.3:0.05" goes from 0 to 30
 // by 5, with two decimals. Durations of mixed units are held in nanoseconds.
 struct SteppedRange {
@@ -94,7 +87,7 @@ struct SteppedRange {
 
   std::string text(WideSigned at) const {
     if (is_duration) return to_text(Duration{static_cast<std::int64_t>(at)});
-    return decimal_text(at, decimals) + unit;
+    return short_fixed_point(static_cast<std::int64_t>(at), decimals) + unit;
   }
 };
 

@@ -1,8 +1,9 @@
 #include "sim/trials/interval.h"
 
-#include <array>
+#include <algorithm>
 #include <cmath>
-#include <cstdio>
+
+#include "sim/base/text.h"
 
 namespace ballast {
 namespace {
@@ -13,10 +14,11 @@ constexpr double lower_quantile = 0.025;
 constexpr double upper_quantile = 0.975;
 
 // Rounds to a whole number, away from the inside of the interval.
-double round_outward(double value, Bound bound) {
+std::int64_t round_outward(double value, Bound bound) {
   // The tolerance keeps floating-point error from changing the last digit.
   constexpr double tolerance = 1e-6;
-  return bound == Bound::upper ? std::ceil(value - tolerance) : std::floor(value + tolerance);
+  return std::llround(bound == Bound::upper ? std::ceil(value - tolerance)
+                                            : std::floor(value + tolerance));
 }
 
 // Computes the regularised incomplete beta function I_x(a, b) from its continued fraction. In
@@ -88,26 +90,12 @@ bool failure_rates_differ(std::uint64_t failures_a, std::uint64_t runs_a, std::u
 std::string percent(double probability, Bound bound) {
   const double value = probability * 100;
   if (value <= 0) return "0 %";
-  int decimals = 1 - static_cast<int>(std::floor(std::log10(value)));
-  if (decimals < 0) decimals = 0;
-  const double power_of_ten = std::pow(10.0, decimals);
-  const double rounded = round_outward(value * power_of_ten, bound);
-  std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%.*f", decimals, rounded / power_of_ten);
-  std::string digits(text.data());
-  if (digits.contains('.')) {
-    digits.erase(digits.find_last_not_of('0') + 1);
-    if (digits.back() == '.') digits.pop_back();
-  }
-  return digits + " %";
+  const int decimals = std::max(1 - static_cast<int>(std::floor(std::log10(value))), 0);
+  return short_fixed_point(round_outward(value * std::pow(10.0, decimals), bound), decimals) + " %";
 }
 
 std::string decimal(double probability, Bound bound) {
-  constexpr double power_of_ten = 1e6;
-  const double rounded = round_outward(probability * power_of_ten, bound);
-  std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%.6f", rounded / power_of_ten);
-  return text.data();
+  return fixed_point(round_outward(probability * 1e6, bound), 6);
 }
 
 }  // namespace ballast

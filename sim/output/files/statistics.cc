@@ -83,10 +83,7 @@ std::string fine_json(std::int64_t fine) {
 
 std::string percent_text(Ratio share) {
   const Wide milli = static_cast<Wide>(share.numerator) * 100'000 / share.denominator;
-  std::string text = fixed_point(static_cast<std::int64_t>(milli), 3);
-  text.erase(text.find_last_not_of('0') + 1);
-  if (text.back() == '.') text.pop_back();
-  return text + " %";
+  return short_fixed_point(static_cast<std::int64_t>(milli), 3) + " %";
 }
 
 void write_json(JsonWriter& w, const StatisticsReport& report) {

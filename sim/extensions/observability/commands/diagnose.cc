@@ -158,9 +158,8 @@ struct Report {
     result.data.emplace_back("objective", object_cell({{"share", to_text(objective.share)},
                                                        {"latency_ns", objective.latency}}));
     if (telemetry.requests.empty()) return;
-    std::string share = fixed_point(static_cast<std::int64_t>(objective.share.of(100'000'000)), 6);
-    share.erase(share.find_last_not_of('0') + 1);
-    if (share.ends_with('.')) share.pop_back();
+    const std::string share =
+        short_fixed_point(static_cast<std::int64_t>(objective.share.of(100'000'000)), 6);
     result.details.push_back(
         {"objective",
          formatted("{} % of the requests of every {} {} within {}{}", share,
