@@ -1,7 +1,6 @@
 #include "sim/trials/grid.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <span>
 
@@ -51,28 +50,14 @@ struct Quantity {
 std::optional<Quantity> parse_quantity(std::string_view text) {
   // Numbers of this length fit the 64 bits in which they are formatted.
   constexpr std::size_t max_digits = 17;
-  Quantity quantity;
-  const bool negative = !text.empty() && text[0] == '-';
-  if (negative) text.remove_prefix(1);
-  std::size_t digits = 0;
-  bool has_point = false;
-  for (; !text.empty(); text.remove_prefix(1)) {
-    const char c = text[0];
-    if (c == '.' && !has_point && digits > 0) {
-      has_point = true;
-    } else if (c >= '0' && c <= '9') {
-      quantity.digits = quantity.digits * 10 + (c - '0');
-      if (has_point) ++quantity.decimals;
-      ++digits;
-    } else {
-      break;
-    }
-  }
-  if (digits == 0 || digits > max_digits || (has_point && quantity.decimals == 0))
+  const std::size_t sign = text.starts_with('-') ? 1 : 0;
+  const std::string_view number = text.substr(0, text.find_first_not_of("0123456789.", sign));
+  std::string digits(number);
+  const bool has_point = std::erase(digits, '.') > 0;
+  if (digits.size() > sign + max_digits || !parse_ratio(number.substr(sign)).value)
     return std::nullopt;
-  if (negative) quantity.digits = -quantity.digits;
-  quantity.unit = text;
-  return quantity;
+  const std::size_t decimals = has_point ? digits.size() - number.find('.') : 0;
+  return Quantity{std::stoll(digits), static_cast<int>(decimals), text.substr(number.size())};
 }
 
 // Holds a range as integers, so that stepping is exact. For example, "0:0.3:0.05" goes from 0 to 30

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "sim/base/errors.h"
+#include "sim/base/text.h"
 
 namespace ballast {
 
@@ -44,15 +45,11 @@ SeedList SeedList::parse(std::string_view text) {
                  number + " is one seed, not " + number + " of them; write 1.." + number + " for " +
                      number + " seeds, or " + number + ".." + number + " for this one");
   }
-  for (bool more = true; more;) {
-    const std::size_t comma = text.find(',');
-    const std::string_view item = text.substr(0, comma);
-    more = comma != std::string_view::npos;
-    if (more) text.remove_prefix(comma + 1);
+  for (const std::string& item : parts_between(',', text)) {
     const std::size_t dots = item.find("..");
     const auto first = parse_seed(item.substr(0, dots));
     const auto last = dots == std::string_view::npos ? first : parse_seed(item.substr(dots + 2));
-    const std::string quoted = "\"" + std::string(item) + "\"";
+    const std::string quoted = "\"" + item + "\"";
     if (!first || !last) {
       reject_seeds(ErrorCode::wrong_value, quoted +
                                                " is not a seed or a range of seeds; expected a "
