@@ -19,27 +19,19 @@
 namespace ballast {
 namespace {
 
-// Values are stored as integers: nanoseconds, hundredths of a percent or of 1/s, or plain numbers.
-enum class RangeUnit : std::uint8_t { duration, percent, rate, number };
+// The unit of a range of durations. People write these in any unit of time.
+constexpr std::string_view time_unit = "ns";
 
+// Values are stored as integers: nanoseconds, hundredths of a percent or of 1/s, or plain numbers.
 struct Range {
   std::string path;
-  RangeUnit unit = RangeUnit::number;
+  std::string_view unit;  // time_unit, "%", "/s", or empty
   std::int64_t low = 0;
   std::int64_t high = 0;
 
   std::string text(std::int64_t value) const {
-    switch (unit) {
-      case RangeUnit::duration:
-        return to_text(Duration{value});
-      case RangeUnit::percent:
-        return fixed_point(value, 2) + "%";
-      case RangeUnit::rate:
-        return fixed_point(value, 2) + "/s";
-      case RangeUnit::number:
-        break;
-    }
-    return std::to_string(value);
+    if (unit == time_unit) return to_text(Duration{value});
+    return fixed_point(value, unit.empty() ? 0 : 2).append(unit);
   }
 };
 
@@ -51,17 +43,13 @@ std::optional<std::int64_t> parse_whole(std::string_view text) {
   return is_valid ? std::optional(number) : std::nullopt;
 }
 
-std::optional<std::int64_t> in_unit(std::string_view text, RangeUnit unit) {
+std::optional<std::int64_t> in_unit(std::string_view text, std::string_view unit) {
   // Zero needs no unit.
-  if (unit == RangeUnit::number || text == "0") return parse_whole(text);
-  if (unit == RangeUnit::duration) {
-    const Parsed<Duration> parsed = parse_duration(text);
-    if (!parsed.value) return std::nullopt;
-    return parsed.value->ns;
-  }
-  const std::string_view suffix = unit == RangeUnit::rate ? "/s" : "%";
-  if (!text.ends_with(suffix)) return std::nullopt;
-  const Parsed<Ratio> parsed = parse_ratio(text.substr(0, text.size() - suffix.size()));
+  if (unit.empty() || text == "0") return parse_whole(text);
+  if (unit == time_unit)
+    return parse_duration(text).value.transform([](Duration d) { return d.ns; });
+  if (!text.ends_with(unit)) return std::nullopt;
+  const Parsed<Ratio> parsed = parse_ratio(text.substr(0, text.size() - unit.size()));
   if (!parsed.value || parsed.value->numerator >> 55 != 0) return std::nullopt;
   const Wide hundredths = Wide{parsed.value->numerator} * 100;
   if (hundredths % parsed.value->denominator != 0) return std::nullopt;
@@ -69,20 +57,18 @@ std::optional<std::int64_t> in_unit(std::string_view text, RangeUnit unit) {
 }
 
 // Parses "network.loss=0%:60%".
-std::optional<Range> parse_range(const std::string& text) {
-  const std::size_t equals = text.find('=');
-  const std::size_t colon = text.find(':', equals == std::string::npos ? 0 : equals);
-  if (equals == std::string::npos || colon == std::string::npos || equals == 0) return std::nullopt;
-  const std::string low = text.substr(equals + 1, colon - equals - 1);
-  const std::string high = text.substr(colon + 1);
-  for (const RangeUnit unit :
-       {RangeUnit::number, RangeUnit::percent, RangeUnit::rate, RangeUnit::duration}) {
-    const std::optional<std::int64_t> from = in_unit(low, unit);
-    const std::optional<std::int64_t> to = in_unit(high, unit);
-    if (!from || !to || *from >= *to) continue;
-    return Range{text.substr(0, equals), unit, *from, *to};
+Range parse_range(const std::string& text) {
+  std::string_view rest = text;
+  const std::string path(take_until(rest, '='));
+  const std::string_view low = take_until(rest, ':');
+  for (const std::string_view unit : std::array<std::string_view, 4>{"", "%", "/s", time_unit}) {
+    const std::optional<std::int64_t> from = in_unit(low, unit), to = in_unit(rest, unit);
+    if (!path.empty() && from && to && *from < *to) return {path, unit, *from, *to};
   }
-  return std::nullopt;
+  reject_value(
+      "--vary", text,
+      "PATH=LOW:HIGH with two durations, percentages, rates per second or whole numbers, such as "
+      "network.loss=0%:60%");
 }
 
 // Counts the runs by the property or the bound that they have broken.
@@ -217,18 +203,9 @@ ExitCode judge_frontier(const Frontier& frontier, const Range& range, Result& re
   return ExitCode::inconclusive;
 }
 
-Range range_of(const Arguments& arguments) {
-  const std::optional<Range> range = parse_range(arguments.text("--vary"));
-  if (range) return *range;
-  reject_value(
-      "--vary", arguments.text("--vary"),
-      "PATH=LOW:HIGH with two durations, percentages, rates per second or whole numbers, such as "
-      "network.loss=0%:60%");
-}
-
 ExitCode execute_frontier(const Arguments& arguments) {
   const ScenarioOptions options = scenario_options(arguments, arguments.text("FILE"));
-  Range range = range_of(arguments);
+  Range range = parse_range(arguments.text("--vary"));
   // The question replaces what the scenario expects.
   const auto load_at = [&](std::int64_t value) {
     std::vector<std::string> paths;
