@@ -59,10 +59,8 @@ std::optional<Metric> look_up_metric(std::string_view name, std::span<const Scen
 void reject_metrics(std::string_view option, const std::vector<ErrorReport>& mistakes,
                     std::span<const Scenario> scenarios) {
   if (mistakes.empty()) return;
-  const std::vector<Metric> known = nameable_metrics_of_all(scenarios);
-  std::vector<std::string> names;
-  for (const Metric& each : known) names.push_back(each.name);
-  // The metrics of the scenario's own algorithms come last in `known`, but are the least familiar.
+  std::vector<std::string> names = names_of_metrics(nameable_metrics_of_all(scenarios));
+  // The metrics of the scenario's own algorithms come last, but are the least familiar.
   const std::vector<Metric> general = nameable_metrics(Scenario{});
   std::stable_partition(names.begin(), names.end(), [&](const std::string& name) {
     return index_of(general, name) >= general.size();

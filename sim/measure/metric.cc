@@ -283,6 +283,12 @@ std::string why_inexact(const MetricValue& value) {
                 "; ");
 }
 
+std::vector<std::string> names_of_metrics(std::span<const Metric> metrics) {
+  std::vector<std::string> names;
+  for (const Metric& each : metrics) names.push_back(each.name);
+  return names;
+}
+
 std::size_t index_of(std::span<const Metric> metrics, std::string_view name) {
   return static_cast<std::size_t>(std::ranges::find(metrics, name, &Metric::name) -
                                   metrics.begin());

@@ -164,6 +164,7 @@ std::string why_inexact(const MetricValue& value);
 
 // The index of the metric with this name, or the size of the list.
 std::size_t index_of(std::span<const Metric> metrics, std::string_view name);
+std::vector<std::string> names_of_metrics(std::span<const Metric> metrics);
 
 // Both format `total / divisor`, where `total` is on the scale of MetricValue::value.
 // For JSON: nanoseconds, up to six decimals, or null for a failed latency.

@@ -210,9 +210,7 @@ std::vector<std::string> choose_metrics(const Arguments& arguments, Curves& curv
   }
   add_metrics(plan.metrics, plan.shown);
   for (Scenario& each : curves.variants) ask_for_metrics(each, plan.shown);
-  std::vector<std::string> names;
-  for (const Metric& each : panels) names.push_back(each.name);
-  return names;
+  return names_of_metrics(panels);
 }
 
 Ratio precision_of(const Arguments& arguments) {

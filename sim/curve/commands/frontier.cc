@@ -235,8 +235,7 @@ ExitCode execute_frontier(const Arguments& arguments) {
                             may_miss_of(arguments)};
   for (const Requirement& each : parse_requirements("--require", options.require, {&highest, 1}))
     add_asked_metric(question.metrics, each.metric);
-  std::vector<std::string> shown;
-  for (const Metric& each : question.metrics) shown.push_back(each.name);
+  const std::vector<std::string> shown = names_of_metrics(question.metrics);
   add_metrics(question.metrics, std::array{failed_metric.metric()});
 
   Study study(

@@ -27,8 +27,6 @@ class ChoiceReport {
   }
 
   Result result() const {
-    std::vector<std::string> shown;
-    for (const Metric& metric : shown_metrics()) shown.push_back(metric.name);
     std::vector<ResultRow> axes;
     for (std::size_t a = 0; a < grid_.axes.size(); ++a)
       axes.push_back({{"path", grid_.axes[a].path}, {"name", grid_.names[a]}});
@@ -48,7 +46,7 @@ class ChoiceReport {
                      {"bounds", json_cell(to_json(bounds_))},
                      {"may_miss", json_cell(to_json(question_.may_miss))},
                      {"confidence", json_cell(to_json(question_.confidence))},
-                     {"asked_metrics", json_cell(to_json(shown))}}};
+                     {"asked_metrics", json_cell(to_json(names_of_metrics(shown_metrics())))}}};
   }
 
  private:

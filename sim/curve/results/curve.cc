@@ -546,12 +546,10 @@ Result curve_result(const Curves& curves) {
   footnotes.emplace_back(failures_count);
   footnotes.emplace_back(
       "in overload no latency is steady: the backlog grows, or requests are refused");
-  std::vector<std::string> shown;
-  for (const Metric& metric : curves.options.shown) shown.push_back(metric.name);
   result.data = {
       {"values", list_cell(point_table(curves).rows)},
       {"varied", curves.varied},
-      {"asked_metrics", json_cell(to_json(shown))},
+      {"asked_metrics", json_cell(to_json(names_of_metrics(curves.options.shown)))},
       {"precision", curves.options.requests > 0
                         ? ResultCell()
                         : metric_cell(MetricUnit::share, curves.options.precision.of(1'000'000))}};
