@@ -31,10 +31,10 @@ class ChoiceReport {
     for (std::size_t a = 0; a < grid_.axes.size(); ++a)
       axes.push_back({{"path", grid_.axes[a].path}, {"name", grid_.names[a]}});
     const bool is_clear = tied_count() == 0 && !breaks_guardrail();
-    std::vector<ComparedFailures> failures;
+    ResultTable failures{"failures"};
     for (std::size_t v = 0; v < labels_.size(); ++v)
-      failures.push_back({labels_[v], {}, &choice_.settings[v].first.variants[0]});
-    return {.tables = {values(), for_people(), failures_by_variant(failures, /*is_shown=*/false)},
+      failures.rows.append_range(failure_rows(choice_.settings[v].first.variants[0], labels_[v]));
+    return {.tables = {values(), for_people(), failures},
             .headline = choice_.chosen ? chosen_sentence() : no_choice_sentence(),
             .ends_with_answer = true,
             .data = {{"choice", label_of(choice_.chosen)},

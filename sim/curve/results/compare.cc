@@ -303,25 +303,22 @@ std::vector<std::string> VariantGrid::labels() const {
   return all;
 }
 
-ResultTable failures_by_variant(const std::vector<ComparedFailures>& variants, bool is_shown) {
-  ResultTable table{"failures"};
-  for (const auto& [name, short_name, totals] : variants) {
-    std::vector<FailureCount> rows = totals->failures;
-    std::ranges::stable_sort(rows, std::greater(), &FailureCount::count);
-    for (const auto& [label, count] : rows) {
-      ResultRow row = failure_label_cells(label);
-      const ResultCell share = share_cell(count, totals->metrics.requests.count());
-      row.insert(row.begin(), {"of", name});
-      row.insert(row.end(), {{"count", count}, {"failed", share}});
-      if (is_shown) {
-        row.insert(row.end(), {{"", "under", label == rows[0].label ? short_name : ""},
-                               {"", "failed", share},
-                               {"", "why", label.text()}});
-      }
-      table.rows.push_back(std::move(row));
-    }
+std::vector<ResultRow> failure_rows(const CellTotals& variant, const std::string& name,
+                                    const std::string& short_name) {
+  std::vector<FailureCount> reasons = variant.failures;
+  std::ranges::stable_sort(reasons, std::greater(), &FailureCount::count);
+  std::vector<ResultRow> rows;
+  for (const auto& [label, count] : reasons) {
+    const ResultCell share = share_cell(count, variant.metrics.requests.count());
+    ResultRow& row = rows.emplace_back(failure_label_cells(label));
+    row.insert(row.begin(), {"of", name});
+    row.insert(row.end(), {{"count", count}, {"failed", share}});
+    if (short_name.empty()) continue;
+    row.insert(row.end(), {{"", "under", rows.size() == 1 ? short_name : ""},
+                           {"", "failed", share},
+                           {"", "why", label.text()}});
   }
-  return table;
+  return rows;
 }
 
 ResultRow variant_columns(const PairedComparison& compared, std::size_t variant) {
@@ -342,11 +339,11 @@ std::pair<Result, std::size_t> comparison_result(const GridAxis& axis,
     if (report.shows(each) && !each.metric.is_share_of_failures())
       shown.push_back(each.metric.name);
   }
-  std::vector<ComparedFailures> failures;
+  ResultTable failures{"failures"};
   for (std::size_t v = 0; v < compared.variants.size(); ++v)
-    failures.push_back({axis.values[v], short_name(axis, v), &compared.variants[v]});
-  Result result{.tables = {report.values(), report.pairs(), report.for_people(),
-                           failures_by_variant(failures, /*is_shown=*/true)},
+    failures.rows.append_range(
+        failure_rows(compared.variants[v], axis.values[v], short_name(axis, v)));
+  Result result{.tables = {report.values(), report.pairs(), report.for_people(), failures},
                 .headline = headline + report.caveat(),
                 .data = {{"winner", winner},
                          {"path", axis.path},

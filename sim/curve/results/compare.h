@@ -42,14 +42,10 @@ std::pair<Result, std::size_t> comparison_result(const GridAxis& axis,
 // Shows the grid in one table, and names the choice in one sentence.
 Result choice_result(const VariantGrid& grid, const ChoiceQuestion& question, const Choice& choice);
 
-struct ComparedFailures {
-  std::string name;        // Files have this name of the variant.
-  std::string short_name;  // People see this one.
-  const CellTotals* totals = nullptr;
-};
-// Lists for each variant which share of its requests has failed for each reason. Unless the table
-// `is_shown`, only files have it.
-ResultTable failures_by_variant(const std::vector<ComparedFailures>& variants, bool is_shown);
+// Lists which share of a variant's requests has failed for each reason. Files call the variant
+// `name`. People see the rows only if it has a `short_name` for them.
+std::vector<ResultRow> failure_rows(const CellTotals& variant, const std::string& name,
+                                    const std::string& short_name = {});
 
 // Returns a variant's row of compare.csv, from the column `invoked` on.
 ResultRow variant_columns(const PairedComparison& compared, std::size_t variant);
