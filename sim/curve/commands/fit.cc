@@ -84,17 +84,41 @@ double rounded_setting(double value) {
   return static_cast<double>(near);
 }
 
+// The runs of a row of the file, with one set of parameters.
+struct SimulatedPoint {
+  std::size_t set;
+  const MeasuredPoint& point;
+  std::optional<Scenario> scenario;  // nothing if the parameters make it invalid
+  std::vector<RunRow> runs;
+
+  bool has_failed(std::size_t k) const {
+    return std::ranges::any_of(runs, [&](const RunRow& run) {
+      return is_failed_latency(point.metrics[k].unit, run.value(point.metrics, k).value);
+    });
+  }
+  // Averages the point's k-th metric over the runs that have a value.
+  std::optional<double> mean(std::size_t k) const {
+    double sum = 0, count = 0;
+    for (const RunRow& run : runs) {
+      const std::optional<std::uint64_t> value = run.value(point.metrics, k).number();
+      sum += static_cast<double>(value.value_or(0));
+      count += value.has_value();
+    }
+    return count > 0 ? std::optional(sum / count) : std::nullopt;
+  }
+};
+
 // A measurement beside the scenario's value for it.
 struct FitError {
-  const MeasuredPoint* point;
-  const MeasuredValue* measurement;
+  const MeasuredPoint& point;
+  const Metric& metric;
+  std::uint64_t measured;
   std::uint64_t simulated;
 
-  bool has_failed() const { return is_failed_latency(measurement->metric.unit, simulated); }
+  bool has_failed() const { return is_failed_latency(metric.unit, simulated); }
   // REQUIRES !has_failed().
   std::int64_t permille() const {
-    const auto measured = static_cast<WideSigned>(measurement->value);
-    return static_cast<std::int64_t>((simulated - measured) * 1000 / measured);
+    return static_cast<std::int64_t>((WideSigned{simulated} - measured) * 1000 / measured);
   }
 };
 
@@ -118,8 +142,7 @@ class Fit {
     const Value resolved = *parse_json(resolved_json(scenario), "", none);
     for (const std::string& name : parts_between(',', arguments.text("--free"))) {
       const FreeSetting setting = free_setting(name, options_, resolved);
-      const auto is_same = [&](const FreeSetting& other) { return other.path == setting.path; };
-      if (std::any_of(free_.begin(), free_.end(), is_same))
+      if (std::ranges::contains(free_, setting.path, &FreeSetting::path))
         throw UsageError{ErrorCode::duplicate, "--free names " + setting.path + " twice"};
       require_no_column(setting.path);
       free_.push_back(setting);
@@ -133,28 +156,19 @@ class Fit {
     if (!free_.empty()) {
       std::vector<double> measured;
       for (const MeasuredPoint& point : points_) {
-        for (const MeasuredValue& each : point.measurements) {
-          if (!point.is_predicted) measured.push_back(static_cast<double>(each.value));
-        }
+        if (!point.is_predicted) measured.append_range(point.values);
       }
       if (measured.empty())
         throw UsageError{ErrorCode::no_effect,
                          "--free has nothing to fit: every row is to be predicted"};
       for (const FreeSetting& setting : free_) values.push_back(setting.start);
       fitted_ =
-          fit_parameters([&](const auto& sets) { return simulate(sets, false); }, values, measured);
+          fit_parameters([&](const auto& sets) { return fitted_values(sets); }, values, measured);
       for (std::size_t k = 0; k < fitted_.size(); ++k)
         values[k] = fitted_[k].value = rounded_setting(fitted_[k].value);
     }
-    trouble_.clear();
-    const auto simulated = simulate({values}, true);
+    for (const SimulatedPoint& each : simulate({values}, /*is_final=*/true)) note_errors(each);
     counter_.erase();
-    for (const MeasuredPoint& point : points_) {
-      for (const MeasuredValue& each : point.measurements) {
-        errors_.push_back(
-            {&point, &each, static_cast<std::uint64_t>(simulated.front()[errors_.size()])});
-      }
-    }
     scenario_ = require_scenario(with_values(values));
     if (std::string violation = violation_as_written(scenario_); !violation.empty()) {
       trouble_.push_back({"scenario_violated", std::move(violation)});
@@ -171,18 +185,18 @@ class Fit {
   Result result() const {
     ResultTable points{"points"};
     for (const FitError& each : errors_) {
-      const auto& [metric, value] = *each.measurement;
+      const auto& [point, metric, measured, simulated] = each;
       ResultCell error;
       if (!each.has_failed())
         error = number_cell(
             fixed_point(each.permille(), 3),
             formatted("{}{} %", each.permille() > 0 ? "+" : "", fixed_point(each.permille(), 1)));
-      points.rows.push_back({{"row", "row", each.point->label},
+      points.rows.push_back({{"row", "row", point.label},
                              {"metric", "metric", metric.name},
-                             {"measured", "measured", metric_cell(metric.unit, value)},
-                             {"simulated", "simulated", metric_cell(metric.unit, each.simulated)},
+                             {"measured", "measured", metric_cell(metric.unit, measured)},
+                             {"simulated", "simulated", metric_cell(metric.unit, simulated)},
                              {"error", "error", error},
-                             {"predicted", "predicted", each.point->is_predicted}});
+                             {"predicted", "predicted", point.is_predicted}});
     }
     ResultTable settings{"settings"};
     for (std::size_t k = 0; k < fitted_.size(); ++k) {
@@ -224,7 +238,7 @@ class Fit {
       changed.varied = point.settings;
       std::vector<std::string> paths;
       load(changed, &paths);
-      if (std::count(paths.begin(), paths.end(), free_path) == 0) continue;
+      if (!std::ranges::contains(paths, free_path)) continue;
       throw UsageError{ErrorCode::conflict,
                        "--free " + free_path + ": a column of the measured file sets it already"};
     }
@@ -237,77 +251,65 @@ class Fit {
     return changed;
   }
 
-  // The values of all measurements, or of those to fit, for each set of parameters.
-  std::vector<std::vector<double>> simulate(const std::vector<FitParameters>& sets,
-                                            bool with_predicted) {
-    struct Task {
-      std::size_t set;
-      const MeasuredPoint* point;
-      std::optional<Scenario> scenario;  // nothing if the parameters make it invalid
-      std::vector<Metric> metrics = {};  // one for each measurement
-    };
-    std::vector<Task> tasks;
+  // Runs the rows to fit with each set of parameters. The final runs add the checks, and the rows
+  // to predict.
+  std::vector<SimulatedPoint> simulate(const std::vector<FitParameters>& sets, bool is_final) {
+    const std::size_t seeds = seeds_.size();
+    std::vector<SimulatedPoint> all;
     for (std::size_t set = 0; set < sets.size(); ++set) {
       for (const MeasuredPoint& point : points_) {
-        if (point.is_predicted && !with_predicted) continue;
+        if (point.is_predicted && !is_final) continue;
         ScenarioOptions changed = with_values(sets[set]);
         changed.varied = point.settings;
-        tasks.push_back({set, &point, load(changed).scenario});
-        Task& task = tasks.back();
-        for (const MeasuredValue& each : point.measurements) task.metrics.push_back(each.metric);
-        if (task.scenario) ask_for_metrics(*task.scenario, task.metrics);
+        all.push_back({set, point, load(changed).scenario, std::vector<RunRow>(seeds)});
+        if (auto& scenario = all.back().scenario) ask_for_metrics(*scenario, point.metrics);
       }
     }
-    const std::size_t seeds = seeds_.size();
-    std::vector<RunRow> runs(tasks.size() * seeds);
-    pool_->run_all(runs.size(), [&](std::size_t i) {
-      const Task& task = tasks[i / seeds];
-      if (!task.scenario) return;
-      runs[i] = measure_load(*task.scenario, task.point->load,
-                             {.requests = requests_, .checks = with_predicted}, task.metrics,
-                             {seeds_[i % seeds]});
+    pool_->run_all(all.size() * seeds, [&](std::size_t i) {
+      auto& [set, point, scenario, runs] = all[i / seeds];
+      if (!scenario) return;
+      runs[i % seeds] =
+          measure_load(*scenario, point.load, {.requests = requests_, .checks = is_final},
+                       point.metrics, {seeds_[i % seeds]});
       counter_.count();
     });
+    return all;
+  }
+
+  // The FitModel. For a latency that has failed, it needs a number that leads it away from
+  // failures.
+  std::vector<std::vector<double>> fitted_values(const std::vector<FitParameters>& sets) {
+    constexpr double penalty = 100;
     std::vector<std::vector<double>> values(sets.size());
-    for (std::size_t t = 0; t < tasks.size(); ++t) {
-      const std::span<const RunRow> own(runs.data() + t * seeds, seeds);
-      if (with_predicted) note_trouble(*tasks[t].point, own);
-      for (std::size_t k = 0; k < tasks[t].metrics.size(); ++k) {
-        const MeasuredValue& each = tasks[t].point->measurements[k];
-        const auto has_failed = [&](const RunRow& run) {
-          return is_failed_latency(each.metric.unit, run.value(tasks[t].metrics, k).value);
-        };
-        if (std::ranges::any_of(own, has_failed)) {
-          values[tasks[t].set].push_back(failed_value(*tasks[t].point, each, with_predicted));
-          continue;
-        }
-        double sum = 0;
-        double count = 0;
-        for (const RunRow& run : own) {
-          const std::optional<std::uint64_t> value = run.value(tasks[t].metrics, k).number();
-          sum += static_cast<double>(value.value_or(0));
-          count += value.has_value();
-        }
-        values[tasks[t].set].push_back(sum / std::max(count, 1.0));
-        if (count > 0 || !with_predicted || counts_of(own.front()).ok == 0) continue;
-        trouble_.push_back({"metric_without_value",
-                            formatted("{}: {} has no value in the simulation, and counts as 0",
-                                      visible(tasks[t].point->label), each.metric.name)});
-        code_ = worse(code_, ExitCode::inconclusive);
+    for (const SimulatedPoint& each : simulate(sets, /*is_final=*/false)) {
+      for (std::size_t k = 0; k < each.point.values.size(); ++k) {
+        values[each.set].push_back(each.has_failed(k)
+                                       ? penalty * static_cast<double>(each.point.values[k])
+                                       : each.mean(k).value_or(0));
       }
     }
     return values;
   }
 
-  // The search needs a number that leads it away from failures. The result says "failed".
-  double failed_value(const MeasuredPoint& point, const MeasuredValue& measured, bool is_final) {
-    constexpr double penalty = 100;
-    if (!is_final) return penalty * static_cast<double>(measured.value);
-    trouble_.push_back(
-        {"latency_failed", formatted("{}: {} lands on a failed request in the simulation",
-                                     visible(point.label), measured.metric.name)});
-    code_ = worse(code_, ExitCode::inconclusive);
-    return static_cast<double>(failed_latency);
+  void note_errors(const SimulatedPoint& simulated) {
+    const MeasuredPoint& point = simulated.point;
+    note_trouble(point, simulated.runs);
+    for (std::size_t k = 0; k < point.metrics.size(); ++k) {
+      const auto doubt = [&](NoteCode code, std::string_view why) {
+        trouble_.emplace_back(
+            code, formatted("{}: {} {}", visible(point.label), point.metrics[k].name, why));
+        code_ = worse(code_, ExitCode::inconclusive);
+      };
+      const std::optional<double> mean = simulated.mean(k);
+      auto value = static_cast<std::uint64_t>(mean.value_or(0));
+      if (simulated.has_failed(k)) {
+        value = failed_latency;
+        doubt("latency_failed", "lands on a failed request in the simulation");
+      } else if (!mean && counts_of(simulated.runs.front()).ok > 0) {
+        doubt("metric_without_value", "has no value in the simulation, and counts as 0");
+      }
+      errors_.push_back({point, point.metrics[k], point.values[k], value});
+    }
   }
 
   void note_trouble(const MeasuredPoint& point, std::span<const RunRow> runs) {
@@ -343,7 +345,7 @@ class Fit {
   std::vector<std::int64_t> error_sizes(bool predicted) const {
     std::vector<std::int64_t> sizes;
     for (const FitError& each : errors_) {
-      if (each.point->is_predicted != predicted || each.has_failed()) continue;
+      if (each.point.is_predicted != predicted || each.has_failed()) continue;
       const std::int64_t size = std::max(each.permille(), -each.permille());
       sizes.insert(std::upper_bound(sizes.begin(), sizes.end(), size), size);
     }

@@ -55,7 +55,7 @@ class MeasurementReader {
     if (loads != 1)
       problems_.add(ErrorCode::wrong_value, row.cell(0, "").at,
                     "a row needs either clients or load");
-    if (problems_.count() == before && point.measurements.empty()) {
+    if (problems_.count() == before && point.values.empty()) {
       problems_.add(ErrorCode::missing_key, row.cell(0, "").at, "the row has no measured value");
     }
     point.label += to_text(point.load);
@@ -85,7 +85,8 @@ class MeasurementReader {
       const std::optional<std::uint64_t> value = parse_bound(cell.text, metric->unit);
       if (!value || *value == 0)
         return wrong(cell, std::string(bound_form(metric->unit)) + ", above 0");
-      point.measurements.push_back({*metric, *value});
+      point.metrics.push_back(*metric);
+      point.values.push_back(*value);
     } else {
       read_setting(cell, point);
     }

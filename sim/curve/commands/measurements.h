@@ -9,18 +9,14 @@
 
 namespace ballast {
 
-struct MeasuredValue {
-  Metric metric;
-  std::uint64_t value = 0;  // positive, on the scale of MetricValue::value
-};
-
 // A row of the file.
 struct MeasuredPoint {
   std::string label;                  // "count 3, 100 clients"
   std::vector<std::string> settings;  // path=value
   OfferedLoad load;
   bool is_predicted = false;  // it takes no part in the fit
-  std::vector<MeasuredValue> measurements;
+  std::vector<Metric> metrics;
+  std::vector<std::uint64_t> values;  // by metric; positive, on the scale of MetricValue::value
 };
 
 // `options` names the scenario whose settings and metrics the columns may name. Throws InputError
