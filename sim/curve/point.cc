@@ -10,8 +10,12 @@ namespace {
 
 using CompleteRuns = std::vector<const RunRow*>;
 
-// Returns the half width of Student's interval, without the side that skewness widens.
-WideSigned plain_margin(const Margins& margins) { return std::min(margins.below, margins.above); }
+template <class Figure>
+Figure sum_over(const CompleteRuns& runs, Figure LoadFigures::* figure) {
+  Figure sum = 0;
+  for (const RunRow* run : runs) sum += run->load.*figure;
+  return sum;
+}
 
 // Returns the margins of the sum over the runs. Each claim tests one side, at 95 % confidence.
 Margins margins_of_sum(const CompleteRuns& runs, const auto& count_of) {
@@ -27,16 +31,9 @@ Margins margins_of_sum(const CompleteRuns& runs, const auto& count_of) {
     residuals.push_back((count_of(*run) - sum * run->load.invoked / invoked) * std::ssize(runs));
   const Margins margins = margins_of(residuals, {90, 100});
   if (runs.size() >= min_runs_for_interval) return margins;
-  return {plain_margin(margins), plain_margin(margins)};  // Few values show no skewness.
-}
-
-std::int64_t growth_of(const RunRow& run) { return run.load.backlog_growth; }
-
-// Returns the sum of the runs' mean backlogs, and at least 1.
-std::uint64_t backlog_of(const CompleteRuns& runs) {
-  std::uint64_t backlog = 1;
-  for (const RunRow* run : runs) backlog += run->load.mean_backlog;
-  return backlog;
+  // Few values show no skewness, so both sides get the plain half width of Student's interval.
+  const WideSigned plain = std::min(margins.below, margins.above);
+  return {plain, plain};
 }
 
 // A system that starts empty fills its queues first, also if it keeps up. That growth fades at
@@ -45,11 +42,8 @@ std::uint64_t backlog_of(const CompleteRuns& runs) {
 // backlog grew by 10 % of the requests in the first quarter of the run, and by 6 % in the window.
 // Then at most 4 of these 6 % fade, and the rest is overload.
 std::int64_t lasting_growth(const CompleteRuns& runs) {
-  std::int64_t growth = 0, earlier = 0;
-  for (const RunRow* run : runs) {
-    growth += run->load.backlog_growth;
-    earlier += run->load.earlier_growth;
-  }
+  const std::int64_t growth = sum_over(runs, &LoadFigures::backlog_growth);
+  const std::int64_t earlier = sum_over(runs, &LoadFigures::earlier_growth);
   return growth - std::max<std::int64_t>(earlier - growth, 0);
 }
 
@@ -59,7 +53,8 @@ Certainty judge_load(const RequestCounts& counts, const CompleteRuns& runs, std:
   if (runs.size() == 1) return keeps_up ? Certainty::likely_true : Certainty::likely_false;
   const Margins failed =
       margins_of_sum(runs, [](const RunRow& run) { return counts_of(run).failed; });
-  const Margins growth = margins_of_sum(runs, growth_of);
+  const Margins growth =
+      margins_of_sum(runs, [](const RunRow& run) { return run.load.backlog_growth; });
   if (keeps_up) {
     // The cost of faults varies between seeds, and is itself only an estimate.
     if (excused > 0) return Certainty::clearly_true;
@@ -74,8 +69,9 @@ Certainty judge_load(const RequestCounts& counts, const CompleteRuns& runs, std:
   // A lasting growth is an overload. But a system that batches may drift for a long time to larger
   // batches, so the growth must also be large beside the backlog. And a fault may leave a backlog
   // at any load.
-  const bool grows = excused == 0 && best.backlog_growth > 0 &&
-                     std::cmp_greater(2 * counts.backlog_growth, backlog_of(runs));
+  const bool grows =
+      excused == 0 && best.backlog_growth > 0 &&
+      std::cmp_greater(2 * counts.backlog_growth, 1 + sum_over(runs, &LoadFigures::mean_backlog));
   best.backlog_growth = excused == 0 ? 0 : best.backlog_growth;
   return grows || !best.keep_up(excused) ? Certainty::clearly_false : Certainty::likely_false;
 }

@@ -9,11 +9,9 @@ namespace {
 
 ExitCode execute_plot(const Arguments& arguments) {
   std::vector<std::string> options;
-  for (const std::string option : {"--out", "--title", "--size", "--style", "--metrics"}) {
+  for (const std::string option :
+       {"--out", "--title", "--size", "--style", "--metrics", "--cells", "--name"}) {
     // An empty title counts too.
-    if (!arguments.all(option).empty()) options.push_back(option + "=" + arguments.text(option));
-  }
-  for (const std::string option : {"--cells", "--name"}) {
     for (const std::string& each : arguments.all(option)) options.push_back(option + "=" + each);
   }
   if (format_of(arguments) == Format::json) options.emplace_back("--json");
