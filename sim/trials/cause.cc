@@ -11,11 +11,6 @@
 namespace ballast {
 namespace {
 
-std::string algorithm_with_mutant(const NodeGroup& group) {
-  const std::string mutant(group.mutant());
-  return std::string(group.algorithm->name) + (mutant.empty() ? "" : "." + mutant);
-}
-
 // Returns the message of an exception or panic without the words that contain a digit, so that
 // "tocommit(28)" and "tocommit(3)" count as one failure. The line number in "node.py:12" stays,
 // because two places are two bugs.
@@ -40,9 +35,9 @@ std::string without_numbers(const std::string& text) {
 Cause cause_of(const Scenario& scenario, const RunOutcome& outcome) {
   const Violation& first = outcome.violations.front();
   Cause cause;
-  for (const NodeGroup& group : scenario.groups) {
-    cause.algorithms += algorithm_with_mutant(group) + " ";
-  }
+  for (const NodeGroup& group : scenario.groups)
+    cause.algorithms +=
+        joined({std::string(group.algorithm->name), std::string(group.mutant())}, ".") + " ";
   cause.property = first.property;
   cause.code = first.code;
   cause.quote = joined({first.promise, without_numbers(first.quote)});

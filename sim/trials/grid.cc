@@ -68,11 +68,11 @@ struct SteppedRange {
   WideSigned step = 0;
   bool is_duration = false;
   int decimals = 0;
-  std::string unit;
+  std::string_view unit = {};
 
   std::string text(WideSigned at) const {
     if (is_duration) return to_text(Duration{static_cast<std::int64_t>(at)});
-    return short_fixed_point(static_cast<std::int64_t>(at), decimals) + unit;
+    return short_fixed_point(static_cast<std::int64_t>(at), decimals).append(unit);
   }
 };
 
@@ -86,25 +86,19 @@ std::optional<SteppedRange> parse_stepped_range(const std::vector<std::string_vi
     if (!each) return std::nullopt;
     numbers.push_back(*each);
   }
-  if (numbers[0].unit == numbers[1].unit && numbers[1].unit == numbers[2].unit) {
-    const int decimals = std::max({numbers[0].decimals, numbers[1].decimals, numbers[2].decimals});
-    for (Quantity& each : numbers) {
-      for (; each.decimals < decimals; ++each.decimals) each.digits *= 10;
-      if (each.digits > max_scaled || each.digits < -max_scaled) return std::nullopt;
-    }
-    return SteppedRange{.from = numbers[0].digits,
-                        .to = numbers[1].digits,
-                        .step = numbers[2].digits,
-                        .decimals = decimals,
-                        .unit = std::string(numbers[0].unit)};
+  const std::string_view unit = numbers[0].unit;
+  if (numbers[1].unit != unit || numbers[2].unit != unit) {
+    const auto duration = [&](std::size_t part) { return parse_duration(parts[part]).value; };
+    if (!duration(0) || !duration(1) || !duration(2)) return std::nullopt;
+    return SteppedRange{duration(0)->ns, duration(1)->ns, duration(2)->ns, /*is_duration=*/true};
   }
-  std::vector<std::int64_t> ns;
-  for (const std::string_view part : parts) {
-    const Parsed<Duration> each = parse_duration(part);
-    if (!each.value) return std::nullopt;
-    ns.push_back(each.value->ns);
+  const int decimals = std::ranges::max(numbers, {}, &Quantity::decimals).decimals;
+  for (Quantity& each : numbers) {
+    for (; each.decimals < decimals; ++each.decimals) each.digits *= 10;
+    if (each.digits > max_scaled || each.digits < -max_scaled) return std::nullopt;
   }
-  return SteppedRange{.from = ns[0], .to = ns[1], .step = ns[2], .is_duration = true, .unit = {}};
+  return SteppedRange{numbers[0].digits,     numbers[1].digits, numbers[2].digits,
+                      /*is_duration=*/false, decimals,          unit};
 }
 
 [[noreturn]] void reject_grid(ErrorCode code, std::string_view option, std::string_view text,
