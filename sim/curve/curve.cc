@@ -35,11 +35,9 @@ CapacityGain gain_of(const Upgrade& upgrade, const CurveLine& before, const Curv
   const std::int64_t percent = percent_more(after.capacity, before.capacity);
   const bool is_closed = before.heaviest()->load.clients > 0;
   // An open loop was tried only from the least gain on. One lucky run there proves nothing.
-  const auto clearly_keeps_up = [](const CurvePoint& point) {
-    return point.keeps_up == Certainty::clearly_true;
-  };
-  const bool is_clear = (after.capacity_interval && after.capacity_interval->low > 0) ||
-                        std::ranges::any_of(after.points, clearly_keeps_up);
+  const bool is_clear =
+      (after.capacity_interval && after.capacity_interval->low > 0) ||
+      std::ranges::contains(after.points, Certainty::clearly_true, &CurvePoint::keeps_up);
   const bool has_least_gain = is_closed
                                   ? std::cmp_greater_equal(percent, CapacityGain::least_percent)
                                   : percent > 0 && is_clear;
@@ -107,10 +105,8 @@ void find_gains(const LoadCells& cells, WorkerPool& pool, CurveLine& line) {
 }  // namespace
 
 const CurvePoint* CurveLine::lightest() const {
-  for (const CurvePoint& point : points) {
-    if (!point.is_overloaded()) return &point;
-  }
-  return nullptr;
+  const auto found = std::ranges::find_if_not(points, &CurvePoint::is_overloaded);
+  return found == points.end() ? nullptr : &*found;
 }
 
 const CurvePoint* CurveLine::heaviest() const {
@@ -125,10 +121,9 @@ const CurvePoint* CurveLine::heaviest() const {
 const CurvePoint* CurveLine::at_limit() const {
   const CurvePoint* most = heaviest();
   if (is_saturated) return most;
-  const auto is_beyond = [&](const CurvePoint& point) {
+  const auto beyond = std::ranges::find_if(points, [&](const CurvePoint& point) {
     return point.is_overloaded() && (most == nullptr || &point > most);
-  };
-  const auto beyond = std::find_if(points.begin(), points.end(), is_beyond);
+  });
   return beyond == points.end() ? most : &*beyond;
 }
 

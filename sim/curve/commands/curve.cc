@@ -146,9 +146,9 @@ ExitCode warn(const Curves& curves, const ResultDirectory& directory, Result& re
   ExitCode code = exit_code_of_objectives(curves);
   for (std::size_t i = 0; i < variants.size(); ++i) {
     const CurveLine& line = curves.lines[i];
-    if (line.heaviest() == nullptr) code = worse(code, ExitCode::inconclusive);
-    if (const CurvePoint* first = line.lightest();
-        first && keeps_its_times(variants[i]) && first->invoked < few_requests) {
+    const CurvePoint* first = line.lightest();
+    if (first == nullptr) code = worse(code, ExitCode::inconclusive);
+    if (first && keeps_its_times(variants[i]) && first->invoked < few_requests) {
       result.warnings.push_back(
           {"few_requests",
            formatted("{} has only {} at {}; a scenario with faults keeps its duration, so make "
@@ -156,7 +156,7 @@ ExitCode warn(const Curves& curves, const ResultDirectory& directory, Result& re
                      curves.labels[i], counted(first->invoked, "request"), to_text(first->load)),
            "duration"});
     }
-    if (const CurvePoint* first = line.lightest(); first && first->unfinished) {
+    if (first && first->unfinished) {
       const auto& [metric, runs, example] = *first->unfinished;
       result.warnings.push_back(
           {NoteCode::received(example.code),
@@ -194,8 +194,8 @@ std::vector<std::string> choose_metrics(const Arguments& arguments, Curves& curv
   CurveOptions& plan = curves.options;
   plan.metrics = metrics_for_all(curves.variants);
   for (const std::string_view option : {"--objective", "--require"})
-    std::ranges::move(parse_requirements(option, arguments.all(option), curves.variants),
-                      std::back_inserter(plan.objectives));
+    plan.objectives.append_range(
+        parse_requirements(option, arguments.all(option), curves.variants));
   const std::string usual = plan.objectives.empty() ? "p50,p99" : "p50";
   plan.shown = parse_metrics(arguments.has("--metrics") ? arguments.text("--metrics") : usual,
                              curves.variants);

@@ -151,8 +151,15 @@ std::vector<std::size_t> fastest_at(const Curves& curves, std::uint64_t milli) {
   return fastest;
 }
 
+LoadInterval interval_of_capacity(const CurveLine& line) {
+  return line.capacity_interval.value_or(LoadInterval{line.capacity, line.capacity});
+}
+
 // The lines whose interval reaches above the low end of all others, or that have the same load.
-std::vector<std::size_t> highest_of(const std::vector<LoadInterval>& loads) {
+std::vector<std::size_t> highest_by(LoadInterval (*interval_of)(const CurveLine&),
+                                    const std::vector<CurveLine>& lines) {
+  std::vector<LoadInterval> loads;
+  for (const CurveLine& line : lines) loads.push_back(interval_of(line));
   const std::uint64_t best = std::ranges::max(loads, {}, &LoadInterval::low).low;
   std::vector<std::size_t> highest;
   for (std::size_t i = 0; i < loads.size(); ++i) {
@@ -265,38 +272,34 @@ std::optional<std::string> unjudged_metric(const Curves& curves, const CurveLine
 
 std::string objective_headline(const Curves& curves) {
   const std::string objective = objective_text(curves.options);
-  std::vector<std::uint64_t> loads;
-  std::vector<LoadInterval> intervals;
-  for (const CurveLine& line : curves.lines) {
-    loads.push_back(load_within(line));
-    intervals.push_back(interval_within(line));
+  const std::vector<CurveLine>& lines = curves.lines;
+  const CurveLine& winner = *std::ranges::max_element(lines, {}, load_within);
+  if (load_within(winner) == 0) {
+    if (std::ranges::any_of(lines, has_met_objective)) {
+      return formatted(
+          "Some loads met {}, but fresh seeds confirmed none of them; longer runs may tell.",
+          objective);
+    }
+    if (const auto metric = unjudged_metric(curves, winner))
+      return *metric + " has no exact value in these runs, so the objective cannot be judged.";
+    return formatted("No measured load meets {}.", objective);
   }
-  const auto best = static_cast<std::size_t>(std::ranges::max_element(loads) - loads.begin());
-  if (loads[best] == 0 && std::ranges::any_of(curves.lines, has_met_objective)) {
-    return formatted(
-        "Some loads met {}, but fresh seeds confirmed none of them; longer runs may tell.",
-        objective);
-  }
-  if (const auto metric = unjudged_metric(curves, curves.lines[best]); metric && loads[best] == 0)
-    return formatted("{} has no exact value in these runs, so the objective cannot be judged.",
-                     *metric);
-  if (loads[best] == 0) return formatted("No measured load meets {}.", objective);
-  std::vector<std::string> level;
-  std::vector<std::string> beaten;
-  const std::vector<std::size_t> highest = highest_of(intervals);
-  for (std::size_t line = 0; line < loads.size(); ++line) {
-    if (line == best) continue;
-    const std::string load = loads[line] == 0 ? "no confirmed load"
-                                              : (curves.lines[line].clear_miss ? "" : "at least ") +
-                                                    rate_text(loads[line]);
-    (std::ranges::count(highest, line) > 0 ? level : beaten)
-        .push_back(formatted("{} ({})", curves.labels[line], load));
+  const auto best = static_cast<std::size_t>(&winner - lines.data());
+  std::vector<std::string> level, beaten;
+  const std::vector<std::size_t> highest = highest_by(interval_within, lines);
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    if (i == best) continue;
+    const std::uint64_t load = load_within(lines[i]);
+    const std::string text = load == 0 ? "no confirmed load"
+                                       : (lines[i].clear_miss ? "" : "at least ") + rate_text(load);
+    (std::ranges::contains(highest, i) ? level : beaten)
+        .push_back(formatted("{} ({})", curves.labels[i], text));
   }
   const std::string others = beaten.size() > 4 ? first_few(beaten, 3) : enumerated(beaten);
-  const bool is_last = curves.lines[best].confirmed->load == curves.lines[best].points.back().load;
+  const bool is_last = winner.confirmed->load == winner.points.back().load;
   return formatted("{} carries {}{}{} within {}{}.{}", curves.labels[best],
-                   loads.size() > 1 ? "the most load, " : "", is_last ? "at least " : "",
-                   rate_text(loads[best]) + (loads.size() > 1 ? "," : ""), objective,
+                   lines.size() > 1 ? "the most load, " : "", is_last ? "at least " : "",
+                   rate_text(load_within(winner)) + (lines.size() > 1 ? "," : ""), objective,
                    level.empty() ? "" : formatted(", tied with {}", enumerated(level)),
                    beaten.empty() ? "" : formatted(" That beats {}.", others));
 }
@@ -315,14 +318,9 @@ std::string curve_headline(const Curves& curves) {
     return formatted("The capacity is {}{}.", capacity_with_interval(lines[0]),
                      limit == nullptr ? "" : ", and the bottleneck is the " + upgrade_text(*limit));
   }
-  std::vector<LoadInterval> intervals;
-  for (const CurveLine& line : lines) {
-    intervals.push_back(
-        line.capacity_interval.value_or(LoadInterval{line.capacity, line.capacity}));
-  }
   const bool are_known = std::ranges::all_of(
       lines, [](const CurveLine& line) { return line.is_saturated || line.capacity == 0; });
-  const std::vector<std::size_t> highest = highest_of(intervals);
+  const std::vector<std::size_t> highest = highest_by(interval_of_capacity, lines);
   const CurveLine& strongest = *std::ranges::max_element(lines, {}, &CurveLine::capacity);
   const std::string most =
       formatted("{} capacity, {}", leaders_text(curves, highest, "highest"),
@@ -433,9 +431,11 @@ ResultTable line_table(const Curves& curves) {
   return table;
 }
 
-// Says which figures of a line are less precise than promised.
-std::vector<Note> precision_notes(const CurveLine& line, const CurveOptions& options) {
+// Says what limits a line besides its bottleneck, and which figures are less precise than promised.
+std::vector<Note> notes_on(const CurveLine& line, const CurveOptions& options) {
   std::vector<Note> notes;
+  if (line.gain_in_order > 0)
+    notes.push_back(reordering_note(formatted("the capacity is {} % higher", line.gain_in_order)));
   const auto& [of_capacity, of_objective, latencies] = line.imprecision;
   std::vector<std::string> vague, loads;
   if (of_capacity) vague.emplace_back("the capacity");
@@ -472,6 +472,12 @@ std::vector<Note> precision_notes(const CurveLine& line, const CurveOptions& opt
                         CurveLine::collapse_headroom_percent);
     notes.push_back(Note("retry_storm", text));
   }
+  if (line.cost_of_faults > 0) {
+    notes.push_back(
+        Note("faults_cost_requests", formatted("the faults cost {} of the requests even at a "
+                                               "light load; the capacity ends where more fail",
+                                               share_text(line.cost_of_faults, millionths))));
+  }
   return notes;
 }
 
@@ -487,11 +493,10 @@ std::string preview_text(const Curves& curves, const std::vector<CurveLine>& lin
     text += formatted("  {}{}  capacity {}", label, std::string(width - label.size(), ' '),
                       capacity_with_interval(line));
     const auto last =
-        std::find_if(line.points.rbegin(), line.points.rend(),
-                     [](const CurvePoint& point) { return is_likely(point.meets_objective); });
-    if (last != line.points.rend())
+        std::ranges::find_last_if(line.points, is_likely, &CurvePoint::meets_objective);
+    if (!last.empty())
       text += formatted(", {} up to about {}", objective_text(curves.options),
-                        rate_text(rate_of(line, *last)));
+                        rate_text(rate_of(line, last.front())));
     text += '\n';
   }
   return text;
@@ -510,7 +515,7 @@ ExitCode exit_code_of_objectives(const Curves& curves) {
 ResultTable point_table(const Curves& curves) {
   ResultTable table;
   for (std::size_t i = 0; i < curves.lines.size(); ++i)
-    std::ranges::move(point_rows(curves, i), std::back_inserter(table.rows));
+    table.rows.append_range(point_rows(curves, i));
   return table;
 }
 
@@ -529,18 +534,8 @@ Result curve_result(const Curves& curves) {
     }
     for (const std::string& row : gain_rows(line, curves.variants[i].groups.size() > 1))
       result.explanation.push_back({"", row});
-    if (line.gain_in_order > 0) {
-      const std::string gain = formatted("the capacity is {} % higher", line.gain_in_order);
-      result.notes.push_back(reordering_note(gain).labelled(label));
-    }
-    for (const Note& each : precision_notes(line, curves.options))
+    for (const Note& each : notes_on(line, curves.options))
       result.notes.push_back(each.labelled(label));
-    if (line.cost_of_faults == 0) continue;
-    const Note note("faults_cost_requests",
-                    formatted("the faults cost {} of the requests even at a "
-                              "light load; the capacity ends where more fail",
-                              share_text(line.cost_of_faults, 1'000'000)));
-    result.notes.push_back(note.labelled(label));
   }
   std::vector<std::string>& footnotes = result.tables.back().footnotes;
   footnotes.emplace_back(failures_count);
