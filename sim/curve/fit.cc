@@ -17,7 +17,6 @@ constexpr int max_iterations = 20;
 // No measurement is taken to be more exact than this, even if the fit is perfect.
 constexpr double least_error = 0.03;
 
-double magnitude(double x) { return x < 0 ? -x : x; }
 double dot(const Vector& a, const Vector& b) {
   return std::inner_product(a.begin(), a.end(), b.begin(), 0.0);
 }
@@ -161,7 +160,7 @@ class Fitter {
       double strongest = 0.25 * __builtin_sqrt(dot(columns[k], columns[k])) * covariance[k];
       for (std::size_t other = 0; other < n; ++other) {
         const double effect =
-            magnitude(covariance[other]) * __builtin_sqrt(dot(columns[other], columns[other]));
+            __builtin_fabs(covariance[other]) * __builtin_sqrt(dot(columns[other], columns[other]));
         if (other == k || effect <= strongest) continue;
         strongest = effect;
         each.partner = other;

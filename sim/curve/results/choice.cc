@@ -16,21 +16,28 @@ namespace {
 class ChoiceReport {
  public:
   ChoiceReport(const VariantGrid& grid, const ChoiceQuestion& question, const Choice& choice)
-      : grid_(grid), question_(question), choice_(choice), labels_(grid.labels()) {
+      : grid_(grid),
+        question_(question),
+        choice_(choice),
+        labels_(grid.labels()),
+        shown_(question.metrics) {
     for (const CellPlan& plan : grid.plans) {
       if (!plan.scenario.expect) continue;
       for (const Requirement& each : plan.scenario.expect->bounds) {
         const std::string text = each.metric.name + bound_text(each);
-        if (std::ranges::count(bounds_, text) == 0) bounds_.push_back(text);
+        if (!std::ranges::contains(bounds_, text)) bounds_.push_back(text);
       }
     }
+    // Failed requests need no column unless the user has named them, or they distort a latency.
+    shown_.resize(question.named_count);
+    if (has_distorted_latency()) add_metrics(shown_, std::array{failed_metric.metric()});
   }
 
   Result result() const {
     std::vector<ResultRow> axes;
     for (std::size_t a = 0; a < grid_.axes.size(); ++a)
       axes.push_back({{"path", grid_.axes[a].path}, {"name", grid_.names[a]}});
-    const bool is_clear = tied_count() == 0 && !breaks_guardrail();
+    const bool is_clear = count_of(&Choice::Setting::is_tied) == 0 && !breaks_guardrail();
     ResultTable failures{"failures"};
     for (std::size_t v = 0; v < labels_.size(); ++v)
       failures.rows.append_range(failure_rows(choice_.settings[v].first.variants[0], labels_[v]));
@@ -46,7 +53,7 @@ class ChoiceReport {
                      {"bounds", json_cell(to_json(bounds_))},
                      {"may_miss", json_cell(to_json(question_.may_miss))},
                      {"confidence", json_cell(to_json(question_.confidence))},
-                     {"asked_metrics", json_cell(to_json(names_of_metrics(shown_metrics())))}}};
+                     {"asked_metrics", json_cell(to_json(names_of_metrics(shown_)))}}};
   }
 
  private:
@@ -61,9 +68,8 @@ class ChoiceReport {
         grid_label(grid_.names, cell->settings, grid_.axes.size() == 2 ? " with " : " "));
   }
 
-  std::size_t tied_count() const {
-    return static_cast<std::size_t>(
-        std::ranges::count_if(choice_.settings, &Choice::Setting::is_tied));
+  std::size_t count_of(bool Choice::Setting::* quality) const {
+    return static_cast<std::size_t>(std::ranges::count_if(choice_.settings, quality));
   }
 
   bool breaks_guardrail() const {
@@ -73,19 +79,12 @@ class ChoiceReport {
     });
   }
 
-  bool has_failures() const {
-    return std::ranges::any_of(choice_.settings, [](const Choice::Setting& each) {
+  bool has_distorted_latency() const {
+    const auto has_failures = [](const Choice::Setting& each) {
       return each.first.variants[0].metrics.requests.failed > 0;
-    });
-  }
-
-  // Failed requests need no column unless the user has named them, or they distort a latency.
-  std::vector<Metric> shown_metrics() const {
-    std::vector<Metric> metrics = question_.metrics;
-    metrics.resize(question_.named_count);
-    if (has_failures() && std::ranges::any_of(metrics, &Metric::is_latency))
-      add_metrics(metrics, std::array{failed_metric.metric()});
-    return metrics;
+    };
+    return std::ranges::any_of(choice_.settings, has_failures) &&
+           std::ranges::any_of(shown_, &Metric::is_latency);
   }
 
   static std::string value_text(const PairedComparison& setting, const Metric& metric) {
@@ -122,7 +121,7 @@ class ChoiceReport {
   }
 
   ResultTable for_people() const {
-    GridTable grid{grid_.names, shown_metrics()};
+    GridTable grid{grid_.names, shown_};
     for (const VariantGrid::Cell& cell : grid_.cells) {
       GridTable::Cell shown{cell.settings, std::vector<MetricEstimate>(grid.metrics.size()),
                             cell.variant ? remark_on(*cell.variant) : "invalid"};
@@ -131,8 +130,7 @@ class ChoiceReport {
       grid.cells.push_back(std::move(shown));
     }
     ResultTable table = grid.for_terminal("--json");
-    if (has_failures() && std::ranges::any_of(grid.metrics, &Metric::is_latency))
-      table.footnotes.emplace_back(failures_count);
+    if (has_distorted_latency()) table.footnotes.emplace_back(failures_count);
     add_largest_reasons(table);
     const auto invalid =
         std::ranges::find_if(grid_.cells, [](const auto& cell) { return !cell.variant; });
@@ -151,7 +149,7 @@ class ChoiceReport {
   std::string confirmation_text() const {
     const PairedComparison& fresh = *choice_.settings[*choice_.chosen].fresh;
     std::vector<std::string> values;
-    for (const Metric& metric : shown_metrics())
+    for (const Metric& metric : shown_)
       values.push_back(formatted("{} {}", metric.name, value_text(fresh, metric)));
     const std::uint64_t missed = fresh.variants[0].misses();
     const std::uint64_t runs = choice_.fresh_seeds.size();
@@ -172,8 +170,7 @@ class ChoiceReport {
 
   std::string chosen_sentence() const {
     const Metric& objective = question_.metrics[0];
-    const auto acceptable = static_cast<std::size_t>(
-        std::ranges::count_if(choice_.settings, &Choice::Setting::is_acceptable));
+    const std::size_t acceptable = count_of(&Choice::Setting::is_acceptable);
     const MetricEstimate& fresh = choice_.settings[*choice_.chosen].fresh->metrics[0].values[0];
     const std::string value = estimate_words(objective.unit, fresh);
     const std::string name =
@@ -187,15 +184,14 @@ class ChoiceReport {
                                   : acceptable < choice_.settings.size() ? " whose runs hold"
                                                                          : "";
     const std::string_view lowest = objective.unit == MetricUnit::count ? "fewest" : "lowest";
-    std::vector<std::string> clauses{
+    const std::string lead =
         formatted("Of the {} settings{}, {} has the {} {}, {}", acceptable, condition, subject,
-                  objective.higher_is_better ? "highest" : lowest, name, value),
-        ties_clause(acceptable), trade_off_clause()};
-    return joined(clauses, "; ") + ".";
+                  objective.higher_is_better ? "highest" : lowest, name, value);
+    return joined({lead, ties_clause(acceptable), trade_off_clause()}, "; ") + ".";
   }
 
   std::string ties_clause(std::size_t acceptable) const {
-    const std::size_t tied = tied_count();
+    const std::size_t tied = count_of(&Choice::Setting::is_tied);
     if (tied == 0) return {};
     const std::size_t seeds = choice_.settings[0].first.variants[0].runs();
     if (seeds < seeds_needed(2, for_all(question_.confidence, acceptable - 1)))
@@ -270,7 +266,7 @@ class ChoiceReport {
                              {"missed", runs.misses()},
                              {"acceptable", setting.is_acceptable},
                              {"tied", setting.is_tied}});
-      std::ranges::move(variant_columns(setting.first, 0), std::back_inserter(row));
+      row.append_range(variant_columns(setting.first, 0));
       table.rows.push_back(std::move(row));
     }
     return table;
@@ -280,7 +276,7 @@ class ChoiceReport {
     if (!choice_.chosen) return {};
     const PairedComparison& fresh = *choice_.settings[*choice_.chosen].fresh;
     ResultRow row{{"seeds", choice_.fresh_seeds.text()}, {"missed", fresh.variants[0].misses()}};
-    std::ranges::move(variant_columns(fresh, 0), std::back_inserter(row));
+    row.append_range(variant_columns(fresh, 0));
     return object_cell(row);
   }
 
@@ -299,6 +295,7 @@ class ChoiceReport {
   const ChoiceQuestion& question_;
   const Choice& choice_;
   std::vector<std::string> labels_;
+  std::vector<Metric> shown_;
   std::vector<std::string> bounds_;  // Each reads as in --require: "p99<200ms".
 };
 

@@ -5,7 +5,6 @@
 
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
-#include "sim/command/present.h"
 #include "sim/measure/latency.h"
 #include "sim/output/grid_table.h"
 #include "sim/output/requests.h"
@@ -120,9 +119,8 @@ class ComparisonReport {
   ResultTable values() const {
     ResultTable table{"values"};
     for (std::size_t v = 0; v < names_.size(); ++v) {
-      ResultRow row = variant_columns(all_, v);
-      row.insert(row.begin(), {"of", names_[v]});
-      table.rows.push_back(std::move(row));
+      table.rows.push_back({{"of", names_[v]}});
+      table.rows.back().append_range(variant_columns(all_, v));
     }
     return table;
   }
