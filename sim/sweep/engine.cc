@@ -69,6 +69,9 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   // A slow run holds back the count of all later ones, and the sweep seems to hang. From this age
   // on, the progress line names the run instead of estimating the time left.
   static constexpr std::uint64_t slow_run_ms = 3'000;
+  // Some goals need an option that only some runs draw. After so many runs, an option with a chance
+  // of 2 % has been drawn with one of 98 %.
+  static constexpr std::uint64_t runs_for_options = 200;
 
   void run_worker() {
     try {
@@ -112,9 +115,12 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   }
 
   // The totals are small enough to check after every row.
-  static bool covers_all_goals(const SweepTotals& totals) {
-    const std::vector<GoalTotal> goals = totals.goals();
-    return !goals.empty() && std::ranges::none_of(goals, &GoalTotal::is_missed);
+  bool covers_all_goals() const {
+    const bool may_draw_options = part_.plan.has_random_faults() && part_.rows < runs_for_options;
+    const std::vector<GoalTotal> goals = part_.totals.goals();
+    return !goals.empty() && std::ranges::none_of(goals, [&](const GoalTotal& each) {
+      return each.is_missed() || (each.count == 0 && may_draw_options);
+    });
   }
 
   bool has_met_stop_condition() const {
@@ -128,7 +134,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   }
 
   void end_if_stop_condition_holds() {
-    if (part_.plan.until_covered && covers_all_goals(part_.totals)) part_.ended = SweepEnd::covered;
+    if (part_.plan.until_covered && covers_all_goals()) part_.ended = SweepEnd::covered;
     const auto ends = [&](const FailureKind& kind) { return ends_sweep(kind.first.code); };
     if (std::ranges::any_of(part_.totals.kinds, ends)) part_.ended = SweepEnd::at_failure;
     if (has_met_stop_condition()) abandon_runs();
@@ -136,6 +142,14 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
 
   bool time_is_over() const {
     return options_.deadline && wall_milliseconds() >= *options_.deadline;
+  }
+
+  // A run that has not passed must be counted, so the earlier ones may outlast the deadline.
+  bool holds_back_failure() const {
+    return std::ranges::any_of(pending_rows_, [](const auto& each) {
+      const CellTotals& run = each.second.row.totals;
+      return run.violated + run.misses() > 0;
+    });
   }
 
   SweepRun execute_run(std::uint64_t run) const {
@@ -154,7 +168,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   // Buffers the row, then stores all rows that are next in order.
   void store_in_order(std::uint64_t row_number, SweepRun run) {
     const std::scoped_lock lock(mutex_);
-    if (has_returned_) return;
+    if (has_returned_ || abandons_runs_) return;
     start_times_.erase(run.row.run);
     // The sweep will end at this row at the latest, and all earlier runs are claimed.
     if (run.row.verdict == Verdict::violated && ends_sweep(run.row.code)) stop_claiming_ = true;
@@ -180,7 +194,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
       worker_finished_.wait_for(lock, interrupt_poll_interval,
                                 [this] { return active_workers_ == 0; });
       if (is_cancelled()) return abandon_runs();
-      if (time_is_over()) abandon_runs();
+      if (time_is_over() && !holds_back_failure()) abandon_runs();
       if (active_workers_ == 0) return;
       const std::uint64_t now = wall_milliseconds();
       if (now >= next_checkpoint) {

@@ -18,8 +18,8 @@ struct EngineOptions {
 // all later ones are not counted, so the counted runs form a prefix of the plan. Sets part.ended
 // and part.complete. Rethrows an exception from a run or from the log.
 //
-// A run that is not counted may still have found a failure that no counted run has, and the user
-// should hear of that. The result has one row for each such failure.
+// The deadline waits for a finished run that has not passed, until that is counted. After Ctrl-C, a
+// run that is not counted may have found a new failure. The result has a row for each of those.
 //
 // Once it is cancelled, the engine does not wait for a worker whose handler is slow to return. The
 // pool's destructor does, so the pool must not outlive `loaded`.

@@ -17,17 +17,6 @@ std::uint64_t fully_judged_runs(const CellTotals& totals) {
   return totals.conclusive_runs() - std::min(exempt, totals.held);
 }
 
-// Counts the demanded coverage goals that no run with random faults reached. Cells with only
-// hand-written faults are not expected to reach every goal.
-std::size_t missed_goal_count(const SweepPart& part) {
-  std::vector<GoalTotal> goals;
-  for (std::size_t i = 0; i < part.plan.cells.size(); ++i) {
-    if (!part.plan.cells[i].profile.empty()) add_goals(goals, part.totals.cells[i].goals);
-  }
-  return static_cast<std::size_t>(std::ranges::count_if(
-      goals, [](const GoalTotal& goal) { return goal.demanded && goal.is_missed(); }));
-}
-
 }  // namespace
 
 SweepResult::SweepResult(const SweepPart& part) : part_(part), sum_(part.totals.sum()) {
@@ -75,8 +64,8 @@ void SweepResult::add_demands_on_sweep() {
                         with_commas(plan().min_runs)));
   }
   if (plan().until_covered) {
-    // A sweep of one run is exempt, because no single run reaches every goal.
-    const std::size_t missed = sum_.runs() <= 1 ? 0 : missed_goal_count(part_);
+    const auto missed = static_cast<std::uint64_t>(std::ranges::count_if(
+        totals().goals(), [](const GoalTotal& goal) { return goal.demanded && goal.is_missed(); }));
     add(ClaimKind::work, "coverage", "goals_missed",
         missed == 0 ? "" : counted(missed, "coverage goal") + " never reached");
   }

@@ -23,6 +23,24 @@ class Sweeps(simulator.Case):
         self.assertEqual(self.summary()["missed"], 10)
         self.command(re.search(r"ballast (run s.json --seed \d+)", said)[1], 3)
 
+    def test_the_time_limit_hides_no_failed_run_behind_a_slow_one(self):
+        scenario = {"nodes": {"web": {"algorithm": "endpoint", "config": {"service": "100us"}}},
+                    "workload": {"arrivals": {"poisson": "1000/s"}}}
+        self.sweep(scenario, 1, 3, expect={"p99": "<1us"},
+                   options="--profile none --vary duration=2000s,1s --for 1s --jobs 2")
+
+    def test_the_goals_are_a_claim_of_any_sweep_that_asks_for_them(self):
+        self.sweep(RAFT, 1, 2, options="--until-covered")
+        self.sweep(RAFT, 3, 2, options="--until-covered --profile none")
+
+    def test_a_sweep_waits_for_the_goals_that_need_a_drawn_option(self):
+        self.sweep(simulator.shipped("quick/raft_five_nodes"), 5, (0, 2),
+                   options="--until-covered --profile default")
+        self.assertEqual(self.summary()["runs"], 5)
+
+    def test_no_mutant_is_no_test(self):
+        self.command("bugs run raft.commit_prior_term --up-to 1e3", 64)
+
     def test_a_violation_without_the_random_faults_is_recorded(self):
         scenario = simulator.shipped("bugs/raft_vote_not_persisted")
         self.sweep(scenario, 9, 1, expect={"p50": "<9s"}, options="--profile default")

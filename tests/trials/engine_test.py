@@ -254,3 +254,18 @@ def test_the_latencies_of_a_run_leave_out_its_warm_up(folder):
     assert 5e6 < sum(part["mean_ns"] for part in parts) < 50e6
     told = ballast("run", "s.json", "--out", "out", "--until", "2s").stdout
     assert "% failed" not in told
+
+
+def test_a_curve_says_how_each_line_was_measured(folder):
+    save(folder)
+    save(folder, name="f.json", faults=[{"at": "5s", "for": "1s", "pause": 1}])
+    line = "curve s.json f.json --load 10/s --no-plot --no-bottleneck"
+    method = answer(line)["method"]
+    assert "the steady state" in method and "the first 10s" in method
+    ballast(*line.split(), "--requests", "200", code=64)
+
+
+def test_a_fit_whose_latencies_have_all_failed_is_poor(folder):
+    save(folder, network={"latency": "1ms", "loss": "50%"}, workload={})
+    (folder / "m.csv").write_text("load,p99\n10/s,5ms\n")
+    require_note(answer("fit s.json m.csv --free latency --requests 200", (0, 2)), "poor_fit")

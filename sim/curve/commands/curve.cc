@@ -89,16 +89,29 @@ void load_lines(const Arguments& arguments, Curves& curves) {
   }
 }
 
-std::string method_of(const Scenario& scenario, const SeedList& seeds, bool is_closed) {
+std::string conditions_of(const Scenario& scenario, bool is_closed) {
   const bool is_periodic = std::holds_alternative<Periodic>(scenario.workload->arrivals);
   return formatted(
-      "seeds {} and more as needed, {}, {}, {}", seeds.text(),
+      "{}, {}, {}",
       is_closed     ? "closed loop"
       : is_periodic ? "periodic arrivals"
                     : "Poisson arrivals",
       scenario.faults.empty() ? "no faults"
                               : counted(scenario.faults.size(), "fault") + " of the scenario",
       keeps_its_times(scenario) ? "the first " + to_text(scenario.length()) : "the steady state");
+}
+
+std::string method_of(const Curves& curves, bool is_closed) {
+  const std::string first = conditions_of(curves.variants.front(), is_closed);
+  std::vector<std::string> by_line;
+  bool are_alike = true;
+  for (std::size_t i = 0; i < curves.variants.size(); ++i) {
+    const std::string own = conditions_of(curves.variants[i], is_closed);
+    by_line.push_back(formatted("{}: {}", curves.labels[i], own));
+    are_alike &= own == first;
+  }
+  return formatted("seeds {} and more as needed{}", curves.options.seeds.text(),
+                   are_alike ? ", " + first : "; " + joined(by_line, "; "));
 }
 
 // Says how far the model of the hardware can be trusted.
@@ -131,10 +144,12 @@ void note_hardware(const std::vector<Scenario>& variants, Result& result) {
 ExitCode warn(const Curves& curves, const ResultDirectory& directory, Result& result) {
   const std::vector<Scenario>& variants = curves.variants;
   std::vector<LabelledNotes> notes;
-  for (std::size_t i = 0; i < variants.size(); ++i)
-    notes.push_back({curves.labels[i], variants[i].notes});
+  for (std::size_t i = 0; i < variants.size(); ++i) {
+    std::vector<Note> own = variants[i].notes;
+    if (const auto lost = lost_by_load(variants[i])) own.push_back(*lost);
+    notes.push_back({curves.labels[i], own});
+  }
   result.warnings = distinct_notes(notes);
-  if (const auto lost = lost_by_load(variants.front())) result.warnings.push_back(*lost);
   const auto awaits_events = [](const Scenario& each) {
     return std::ranges::any_of(each.check.events, is_eventually);
   };
@@ -246,7 +261,7 @@ ExitCode execute_curve(const Arguments& arguments) {
   plan.finds_bottleneck = !arguments.has("--no-bottleneck");
   load_lines(arguments, curves);
   const std::vector<std::string> panels = choose_metrics(arguments, curves);
-  if (plan.requests > 0 && keeps_its_times(variants.front()))
+  if (plan.requests > 0 && std::ranges::any_of(variants, keeps_its_times))
     throw UsageError{ErrorCode::conflict,
                      "--requests: a scenario with faults keeps its duration; change that instead"};
   Study study(arguments, variants,
@@ -255,7 +270,7 @@ ExitCode execute_curve(const Arguments& arguments) {
   curves.lines = measure_with_preview(curves, study);
   Result result = curve_result(curves);
   result.title = variants.front().name;
-  result.method = method_of(variants.front(), plan.seeds, arguments.has("--clients"));
+  result.method = method_of(curves, arguments.has("--clients"));
   result.data.push_back({"panels", json_cell(to_json(panels))});
   note_hardware(variants, result);
   const ExitCode code = warn(curves, study.directory(), result);

@@ -358,7 +358,8 @@ class Fit {
   std::vector<Note> warnings() const {
     std::vector<Note> all = trouble_;
     if (const auto lost = lost_by_load(scenario_)) all.push_back(*lost);
-    if (const auto sizes = error_sizes(false); !free_.empty() && median_of(sizes) > 250) {
+    if (const auto sizes = error_sizes(false);
+        !free_.empty() && (sizes.empty() || median_of(sizes) > 250)) {
       all.push_back(
           {"poor_fit",
            "the scenario fits poorly; free other settings, or start from other values with --set"});

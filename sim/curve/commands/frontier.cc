@@ -173,6 +173,16 @@ void explain_frontier(const Frontier& frontier, const Range& range, const std::s
   }
 }
 
+// With --may-miss, a bound may be broken in some runs, and undecided in others.
+Note why_undecided(const Frontier::Value& value) {
+  const std::vector<CellClaim> claims = claims_of_cell(value.spec, value.totals);
+  const auto open = std::ranges::find_if(claims, &Claim::is_open);
+  if (open == claims.end())
+    return {"claim_not_judged", "too many runs have missed a bound or left it undecided"};
+  return open->example ? Note(NoteCode::received(open->example->code), open->example->sentence)
+                       : *open->why;
+}
+
 // A frontier is there to find broken values. So they count only if no value holds.
 ExitCode judge_frontier(const Frontier& frontier, const Range& range, Result& result) {
   const Frontier::Value &lowest = frontier.values.at(range.low),
@@ -190,13 +200,8 @@ ExitCode judge_frontier(const Frontier& frontier, const Range& range, Result& re
     return ExitCode::held;
   }
   const std::string value = range.text(*frontier.undecided);
-  const Frontier::Value& open = frontier.values.at(*frontier.undecided);
-  const std::vector<CellClaim> claims = claims_of_cell(open.spec, open.totals);
-  const CellClaim& claim = *std::ranges::find_if(claims, &Claim::is_open);
-  const Note why = claim.example
-                       ? Note(NoteCode::received(claim.example->code), claim.example->sentence)
-                       : *claim.why;
-  result.warnings.push_back(why.labelled("inconclusive at " + value));
+  result.warnings.push_back(
+      why_undecided(frontier.values.at(*frontier.undecided)).labelled("inconclusive at " + value));
   result.data.push_back({"undecided_at", value});
   result.headline += frontier.breaks ? formatted("; {} is undecided", value)
                                      : formatted("no frontier is known: {} is undecided", value);

@@ -159,12 +159,14 @@ class BugsSession {
       const Scenario scenario = catalogue_.without_mutant(*mutant);
       const ControlResult control =
           run_control(scenario, command_.control_events, options_for(*mutant), pool_);
-      all_as_expected_ = all_as_expected_ && control.false_alarms.empty();
-      std::string text =
-          (control.false_alarms.empty() ? "passed " : "FAILED ") +
-          pad_column(name, id_column_width) + " correct: " + with_commas(control.events) +
-          " events, " + with_commas(control.runs) + " runs, " + with_commas(control.inconclusive) +
-          " inconclusive, " + with_commas(control.false_alarms.size()) + " false alarms\n";
+      const bool has_passed =
+          control.false_alarms.empty() && 2 * control.inconclusive < control.runs;
+      all_as_expected_ = all_as_expected_ && has_passed;
+      std::string text = (has_passed ? "passed " : "FAILED ") + pad_column(name, id_column_width) +
+                         " correct: " + with_commas(control.events) + " events, " +
+                         with_commas(control.runs) + " runs, " + with_commas(control.inconclusive) +
+                         " inconclusive, " + with_commas(control.false_alarms.size()) +
+                         " false alarms\n";
       for (const std::string& each : control.false_alarms) text += wrap("    ", each, 4);
       control_rows_.push_back({{"scenario", name},
                                {"events", control.events},
@@ -254,6 +256,7 @@ ExitCode execute_bugs(const Arguments& arguments) {
   const std::vector<const MutantInfo*> chosen = select_mutants(catalogue, command);
   if (action == BugsAction::list) return list_mutants(chosen, command.format);
   if (action == BugsAction::show) return show_mutant_scenarios(catalogue, chosen);
+  if (chosen.empty()) throw UsageError{ErrorCode::conflict, "--up-to leaves no mutant to run"};
   const std::optional<Profile> ablated = ablated_profile(command.profile);
   command.test_options.profile = ablated ? *ablated : require_profile(command.profile);
   catch_interrupts();

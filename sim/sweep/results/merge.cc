@@ -114,6 +114,7 @@ void check_shards(const std::vector<FoundPart>& parts, std::vector<Note>& proble
   }
   if (listed.empty()) return;
   std::string missing = formatted("missing of {} shards: {}", count, joined(listed));
+  std::erase_if(folder_by_shard, [&](const auto& each) { return each.first > count; });
   if (const std::uint64_t known = folder_by_shard.size() + listed.size(); known < count)
     missing += " and " + with_commas(count - known) + " more";
   problems.push_back({"missing_shards", missing});
