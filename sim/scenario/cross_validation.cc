@@ -8,22 +8,20 @@
 #include "sim/base/sort.h"
 #include "sim/kernel/node_size.h"
 #include "sim/scenario/event_names.h"
-#include "sim/scenario/fault_problems.h"
 #include "sim/scenario/peer_views.h"
 #include "sim/scenario/programs.h"
-#include "sim/scenario/router_problems.h"
 #include "sim/scenario/tiers.h"
-#include "sim/scenario/workload_problems.h"
+#include "sim/scenario/validator.h"
 
 namespace ballast {
 namespace {
 
 constexpr std::size_t max_edges = 50'000;
 
-class CrossValidator {
+class CrossValidator : Validator {
  public:
   CrossValidator(Scenario& scenario, const Places& places, Reader& reader)
-      : scenario_(scenario), places_(places), r_(reader) {}
+      : Validator(scenario, reader), places_(places) {}
 
   bool check() {
     check_groups();
@@ -52,26 +50,16 @@ class CrossValidator {
   }
 
  private:
-  void wrong(ErrorCode code, Position at, std::string sentence, std::string_view suggestion = {}) {
-    good_ = r_.error(code, at, std::move(sentence), suggestion);
-  }
-
-  std::uint32_t nodes() const { return scenario_.server_count() + scenario_.client_count(); }
-
   std::vector<std::string_view> group_names() const {
     std::vector<std::string_view> names;
     for (const NodeGroup& group : scenario_.groups) names.push_back(group.name);
     return names;
   }
 
-  bool is_group(std::string_view name) const {
-    const auto names = group_names();
-    return std::find(names.begin(), names.end(), name) != names.end();
-  }
+  bool is_group(std::string_view name) const { return scenario_.find_group(name) != nullptr; }
 
   bool is_zone(std::string_view name) const {
-    return std::any_of(scenario_.network.zones.begin(), scenario_.network.zones.end(),
-                       [&](const ZoneSpec& zone) { return zone.zone == name; });
+    return std::ranges::contains(scenario_.network.zones, name, &ZoneSpec::zone);
   }
 
   static bool is_node_word(std::string_view word) {
@@ -79,18 +67,28 @@ class CrossValidator {
     return word.find_first_not_of("0123456789", 1) == std::string_view::npos;
   }
 
+  // `subject` begins the sentence of the error.
+  bool check_group_name(std::string_view subject, const std::string& name, Position at) {
+    if (is_group(name)) return true;
+    wrong(ErrorCode::unknown_name, at,
+          formatted("{} {}, which is not a group of nodes", subject, in_quotes(name)),
+          closest(name, group_names()));
+    return false;
+  }
+
   void check_groups() {
-    if (const auto most = max_nodes_in(scenario_.network.topology); nodes() > most) {
+    const std::uint32_t nodes = scenario_.node_count();
+    if (const auto most = max_nodes_in(scenario_.network.topology); nodes > most) {
       wrong(ErrorCode::too_large, scenario_.groups.front().at,
-            "the scenario has " + std::to_string(nodes()) + " nodes; at most " +
-                std::to_string(most) + " are supported in such a network");
-    } else if (const std::uint64_t megabytes = nodes() * bytes_per_node >> 20;
+            formatted("the scenario has {} nodes; at most {} are supported in such a network",
+                      nodes, most));
+    } else if (const std::uint64_t megabytes = nodes * bytes_per_node >> 20;
                megabytes > 2 * scenario_.budget.megabytes) {
       // A run notices its budget only once its nodes exist, and promises to stay within twice that.
       wrong(ErrorCode::too_large, scenario_.groups.front().at,
             formatted("{} nodes take about {} MB before their first event, but budget.megabytes is "
                       "{}; raise it, or use fewer nodes",
-                      with_commas(nodes()), with_commas(megabytes),
+                      with_commas(nodes), with_commas(megabytes),
                       with_commas(scenario_.budget.megabytes)));
     }
     if (const NodeGroup& front = scenario_.groups.front(); front.is_spared) {
@@ -103,10 +101,9 @@ class CrossValidator {
     for (NodeGroup& group : scenario_.groups) {
       check_variants(group, first);
       first += group.count;
-      constexpr auto roles = enumerators(Role{});
       // A group may be called "balancer": the role of that name would select the same nodes.
       const bool taken = group.name != name_of(Role::balancer) &&
-                         std::find(roles.begin(), roles.end(), group.name) != roles.end();
+                         std::ranges::contains(enumerators(Role{}), group.name);
       if (group.name.empty() || group.name == "client" || is_node_word(group.name) || taken) {
         wrong(ErrorCode::wrong_value, group.at,
               "a group of nodes cannot be called " + in_quotes(group.name) +
@@ -114,12 +111,7 @@ class CrossValidator {
       }
       if (group.members.empty()) group.members.push_back(group.name);
       for (const std::string& member : group.members) {
-        if (member == group.name || is_group(member)) continue;
-        const auto names = group_names();
-        wrong(ErrorCode::unknown_name, group.at,
-              "nodes." + group.name + ".members names " + in_quotes(member) +
-                  ", which is not a group of nodes",
-              closest(member, names));
+        check_group_name(formatted("nodes.{}.members names", group.name), member, group.at);
       }
     }
   }
@@ -149,10 +141,10 @@ class CrossValidator {
         if (!group.has_member(other) || group.algorithm->has_messages_of(*other.algorithm))
           continue;
         wrong(ErrorCode::conflict, group.at,
-              setting + " names " + in_quotes(other.name) + ", but " +
-                  std::string(other.algorithm->name) + " does not understand the messages of " +
-                  std::string(group.algorithm->name) +
-                  "; only a balancer can have members of any algorithm");
+              formatted("{} names {}, but {} does not understand the messages of {}; only a "
+                        "balancer can have members of any algorithm",
+                        setting, in_quotes(other.name), other.algorithm->name,
+                        group.algorithm->name));
       }
     }
   }
@@ -277,28 +269,22 @@ class CrossValidator {
     }
     Workload& workload = *scenario_.workload;
     if (workload.target.empty()) workload.target = scenario_.groups.front().name;
-    const auto target = std::find_if(scenario_.groups.begin(), scenario_.groups.end(),
-                                     [&](const NodeGroup& g) { return g.name == workload.target; });
-    if (target == scenario_.groups.end()) {
-      const auto names = group_names();
-      wrong(ErrorCode::unknown_name, places_.workload,
-            "workload.target is " + in_quotes(workload.target) + ", which is not a group of nodes",
-            closest(workload.target, names));
-      return;
-    }
-    for (Problem& each : workload_problems(scenario_, *target, places_)) {
-      wrong(each.code, each.at, std::move(each.sentence));
-    }
+    if (check_group_name("workload.target is", workload.target, places_.workload))
+      good_ = validate_workload(scenario_, places_, r_) && good_;
   }
 
   void check_events_of_checks() {
     for (const EventCheck& check : scenario_.check.events) {
-      for (const std::string_view name : events_of(check)) {
-        const auto problem =
-            event_name_problem(scenario_, event_check_names[check.index()], name, places_.check);
-        if (problem) wrong(problem->code, problem->at, problem->sentence, problem->suggestion);
-      }
+      for (const std::string_view name : events_of(check))
+        good_ = check_event_name(scenario_, name_of(check), name, places_.check, r_) && good_;
     }
+  }
+
+  void check_server(std::string_view subject, NodeId node) {
+    if (node.value <= scenario_.server_count()) return;
+    wrong(ErrorCode::unknown_name, places_.network,
+          formatted("{} {}, but there are only {} nodes besides clients", subject, node.value,
+                    scenario_.server_count()));
   }
 
   void check_network() {
@@ -310,33 +296,19 @@ class CrossValidator {
                   std::to_string(max_edges) + " are supported");
       }
       for (const Edge& edge : list->edges) {
-        for (const NodeId end : {edge.a, edge.b}) {
-          if (end.value > scenario_.server_count()) {
-            wrong(ErrorCode::unknown_name, places_.network,
-                  "network.topology has a link to node " + std::to_string(end.value) +
-                      ", but there are only " + std::to_string(scenario_.server_count()) +
-                      " nodes besides clients");
-          }
-        }
+        for (const NodeId end : {edge.a, edge.b})
+          check_server("network.topology has a link to node", end);
         if (edge.a == edge.b) {
           wrong(ErrorCode::wrong_value, places_.network,
                 "network.topology links node " + std::to_string(edge.a.value) + " to itself");
         }
       }
     }
-    if (const auto* star = std::get_if<StarGraph>(&network.topology);
-        star != nullptr && star->center.value > scenario_.server_count()) {
-      wrong(ErrorCode::unknown_name, places_.network,
-            "network.topology.star.center is " + std::to_string(star->center.value) +
-                ", but there are only " + std::to_string(scenario_.server_count()) +
-                " nodes besides clients");
-    }
+    if (const auto* star = std::get_if<StarGraph>(&network.topology))
+      check_server("network.topology.star.center is", star->center);
     check_zones(network);
     // A file of routers that was refused has its own errors.
-    if (!r_.has_problems()) {
-      for (Problem& each : router_problems(scenario_, places_.network))
-        wrong(each.code, each.at, std::move(each.sentence), each.suggestion);
-    }
+    if (!r_.has_problems()) good_ = validate_routers(scenario_, places_.network, r_) && good_;
     for (LinkSpec& link : network.links) {
       resolve_names(link.from, false);
       resolve_names(link.to, false);
@@ -365,16 +337,16 @@ class CrossValidator {
 
   void check_zones(NetworkSpec& network) {
     std::vector<std::string_view> names;
-    std::vector<std::string> zone_of(nodes() + 1);
+    std::vector<std::string> zone_of(scenario_.node_count() + 1);
     for (ZoneSpec& zone : network.zones) {
-      if (std::find(names.begin(), names.end(), zone.zone) != names.end()) {
+      if (std::ranges::contains(names, zone.zone)) {
         wrong(ErrorCode::duplicate, places_.network,
               "network.zones names the zone " + in_quotes(zone.zone) + " twice");
       }
       names.push_back(zone.zone);
       if (!resolve_names(zone.nodes, false)) continue;
       check_name_of_zone(zone);
-      for (const NodeId node : members_of(zone.nodes)) {
+      for (const NodeId node : named_nodes(zone.nodes, scenario_.named_groups())) {
         std::string& taken = zone_of[node.value];
         if (!taken.empty() && taken != zone.zone) {
           wrong(ErrorCode::conflict, zone.nodes.parts.front().at,
@@ -391,7 +363,7 @@ class CrossValidator {
         continue;
       }
       for (const std::string& zone : latency.zones) {
-        if (std::find(names.begin(), names.end(), zone) != names.end()) continue;
+        if (std::ranges::contains(names, zone)) continue;
         wrong(ErrorCode::unknown_name, places_.network,
               "network.zone_latency names " + in_quotes(zone) + ", which is not a zone",
               closest(zone, names));
@@ -413,10 +385,8 @@ class CrossValidator {
       good = false;
     };
     for (Selector::Part& part : selector.parts) {
-      const bool by_role = !part.node && part.group.empty();
-      if (by_role && part.role == Role::balancer && is_group(name_of(Role::balancer))) {
+      if (part.is(Role::balancer) && is_group(name_of(Role::balancer)))
         part.group = name_of(Role::balancer);
-      }
       resolve_label(part);
       if (places_.has_wrong_workload && may_name_client(part)) {
         good = false;
@@ -435,10 +405,10 @@ class CrossValidator {
         part.group.clear();
       }
       if (part.node) {
-        if (part.node.value <= nodes()) continue;
+        if (part.node.value <= scenario_.node_count()) continue;
         object(ErrorCode::unknown_name, part.at,
-               "there is no node " + std::to_string(part.node.value) + "; the scenario has " +
-                   std::to_string(nodes()) + " nodes, clients included");
+               formatted("there is no node {}; the scenario has {} nodes, clients included",
+                         part.node.value, scenario_.node_count()));
       } else if (!part.group.empty()) {
         if (part.group == "client" || is_group(part.group) || is_zone(part.group)) continue;
         std::vector<std::string_view> words = group_names();
@@ -464,11 +434,6 @@ class CrossValidator {
     return good;
   }
 
-  // The nodes that a selector without roles names.
-  std::vector<NodeId> members_of(const Selector& selector) const {
-    return named_nodes(selector, scenario_.named_groups());
-  }
-
   // A target may be pasted from the output, which names a node with its group: "db/n5".
   void resolve_label(Selector::Part& part) const {
     const std::size_t slash = part.group.rfind("/n");
@@ -487,15 +452,20 @@ class CrossValidator {
                       [&](Selector& selector) { good = resolve_names(selector, true) && good; });
     if (fault.when && fault.when->node) good = resolve_names(*fault.when->node, true) && good;
     if (fault.until && fault.until->node) good = resolve_names(*fault.until->node, true) && good;
-    for (Problem& each : fault_problems(scenario_, fault, good))
-      wrong(each.code, each.at, std::move(each.sentence), each.suggestion);
+    good_ = validate_fault(scenario_, fault, good, r_) && good_;
   }
 
-  Scenario& scenario_;
   const Places& places_;
-  Reader& r_;
-  bool good_ = true;
 };
+
+std::vector<Problem> problems_with_target(Scenario scenario, const NodeGroup& target,
+                                          const Places& places) {
+  scenario.workload->target = target.name;
+  Problems found;
+  Reader r(found, "scenario");
+  cross_validate(scenario, places, r);
+  return found.sorted();
+}
 
 }  // namespace
 
@@ -507,6 +477,36 @@ bool is_valid(Scenario& scenario) {
   Problems problems;
   Reader reader(problems, "candidate");
   return cross_validate(scenario, {}, reader);
+}
+
+bool check_default_target(const Scenario& s, const Places& places, Reader& r) {
+  if (s.client_count() == 0 || !s.workload->target.empty() || s.groups.size() == 1 ||
+      r.has_problems())
+    return true;
+  const NodeGroup& first = s.groups.front();
+  const std::vector<Problem> problems = problems_with_target(s, first, places);
+  const auto may_blame_target = [&](const Problem& each) {
+    return each.code == ErrorCode::unsupported || each.at == first.at;
+  };
+  if (std::ranges::none_of(problems, may_blame_target)) return true;
+  // Another group can serve the workload if it ends some of the problems, and brings no new one.
+  std::vector<std::string_view> able;
+  std::vector<Problem> left;
+  const auto is_known = [&](const Problem& each) { return std::ranges::count(problems, each) > 0; };
+  for (std::size_t i = 1; i < std::min(s.groups.size(), max_listed_names); ++i) {
+    std::vector<Problem> own = problems_with_target(s, s.groups[i], places);
+    if (own.size() >= problems.size() || !std::ranges::all_of(own, is_known)) continue;
+    able.push_back(s.groups[i].name);
+    left = std::move(own);
+  }
+  if (able.empty()) return true;
+  const std::string advice =
+      "; the first group is the default of workload.target, so set that to " + one_of(able);
+  for (const Problem& each : problems) {
+    r.error(each.code, each.at, each.sentence + (std::ranges::count(left, each) == 0 ? advice : ""),
+            each.suggestion);
+  }
+  return false;
 }
 
 }  // namespace ballast

@@ -34,4 +34,8 @@ bool cross_validate(Scenario& scenario, const Places& places, Reader& reader);
 // The same for a scenario that Ballast has changed, whose errors nobody reads.
 bool is_valid(Scenario& scenario);
 
+// If the file names no target, and a later group can serve the workload but the first cannot,
+// reports the errors of cross_validate() with that advice, and returns false.
+bool check_default_target(const Scenario& scenario, const Places& places, Reader& r);
+
 }  // namespace ballast

@@ -41,7 +41,7 @@ std::vector<EventUse> event_uses_in(const Scenario& scenario) {
   }
   for (const EventCheck& check : scenario.check.events) {
     for (const std::string_view name : events_of(check))
-      uses.push_back({formatted("check.{}", event_check_names[check.index()]), name});
+      uses.push_back({formatted("check.{}", name_of(check)), name});
   }
   return uses;
 }
@@ -59,21 +59,21 @@ std::string_view misspelt_event(const Scenario& scenario, std::string_view name)
 
 }  // namespace
 
-std::optional<Problem> event_name_problem(const Scenario& scenario, std::string_view setting,
-                                          std::string_view name, Position at) {
+bool check_event_name(const Scenario& scenario, std::string_view setting, std::string_view name,
+                      Position at, Reader& r) {
   const std::vector<std::string_view> names = declared_event_names(scenario);
-  if (std::ranges::count(names, name) > 0) return std::nullopt;
+  if (std::ranges::contains(names, name)) return true;
   if (const std::string_view meant = misspelt_event(scenario, name); !meant.empty())
-    return Problem{ErrorCode::unknown_name, at,
+    return r.error(ErrorCode::unknown_name, at,
                    formatted("{}: no group declares the event {}", setting, in_quotes(name)),
-                   std::string(meant)};
-  if (!scenario.all_have(Ability::declared_types)) return std::nullopt;
-  return Problem{
+                   meant);
+  if (!scenario.all_have(Ability::declared_types)) return true;
+  return r.error(
       ErrorCode::unknown_name, at,
       formatted("{}: there is no fact {}; `ballast list facts --all` shows them all, and an "
                 "algorithm lists its user events in `events`",
                 setting, in_quotes(name)),
-      std::string(closest(name, names))};
+      closest(name, names));
 }
 
 void note_event_names(const Scenario& scenario, const Notes& notes) {

@@ -10,10 +10,10 @@
 
 namespace ballast {
 
-// Returns the error if no node can state an event of this name. A program can state any, so then
+// Reports an error if no node can state an event of this name. A program can state any, so then
 // only a likely typing error is refused. The sentence begins with `setting`.
-std::optional<Problem> event_name_problem(const Scenario& scenario, std::string_view setting,
-                                          std::string_view name, Position at);
+bool check_event_name(const Scenario& scenario, std::string_view setting, std::string_view name,
+                      Position at, Reader& r);
 
 // Notes each name that only a program could state, and that looks like a typing error.
 void note_event_names(const Scenario& scenario, const Notes& notes);

@@ -1,68 +1,71 @@
-#include "sim/scenario/fault_problems.h"
-
+// Implements validate_fault().
 #include <algorithm>
 #include <set>
-#include <utility>
 
 #include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 #include "sim/scenario/event_names.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/validator.h"
 
 namespace ballast {
 namespace {
 
-class FaultValidator {
+class FaultValidator : Validator {
  public:
-  FaultValidator(const Scenario& scenario, std::vector<Problem>& problems)
-      : scenario_(scenario), problems_(problems) {}
+  FaultValidator(Scenario& scenario, const Fault& fault, Reader& r)
+      : Validator(scenario, r, fault.where), fault_(fault) {}
 
-  void check_fault(const Fault& fault, bool has_valid_names) {
-    if (fault.at > Time{} + scenario_.duration) {
-      wrong(ErrorCode::conflict, fault.where,
-            "a fault begins at " + to_text(fault.at - Time{}) + ", after the end of the run at " +
-                to_text(scenario_.duration));
+  bool check(bool has_valid_names) {
+    if (fault_.at > Time{} + scenario_.duration) {
+      wrong(ErrorCode::conflict, "a fault begins at " + to_text(fault_.at - Time{}) +
+                                     ", after the end of the run at " +
+                                     to_text(scenario_.duration));
     }
-    check_trigger(fault);
-    if (!has_valid_names) return;
-    check_group_of_leader(fault);
-    if (const auto* partition = fault.action.get_if<Partition>()) {
-      check_partition(fault, *partition);
-    } else if (const auto* flap = fault.action.get_if<Flap>()) {
+    check_trigger();
+    if (has_valid_names) check_action();
+    return good_;
+  }
+
+ private:
+  void check_action() {
+    check_group_of_leader();
+    if (const auto* partition = fault_.action.get_if<Partition>()) {
+      check_partition(*partition);
+    } else if (const auto* flap = fault_.action.get_if<Flap>()) {
       if (flap->between.size() != 2) {
-        wrong(ErrorCode::wrong_value, fault.where,
+        wrong(ErrorCode::wrong_value,
               "flap: between takes two ends, got " + std::to_string(flap->between.size()));
       }
-    } else if (const auto* bridge = fault.action.get_if<Bridge>()) {
-      check_one_node(fault, bridge->node);
-    } else if (const auto* star = fault.action.get_if<Star>()) {
-      check_one_node(fault, star->center);
-    } else if (const auto* election = fault.action.get_if<ConstrainedElection>()) {
-      check_one_node(fault, election->center);
-    } else if (const auto* swizzle = fault.action.get_if<Swizzle>()) {
-      check_spans(fault, *swizzle);
-    } else if (const auto* rate = fault.action.get_if<RateChange>()) {
+    } else if (const auto* bridge = fault_.action.get_if<Bridge>()) {
+      check_one_node(bridge->node);
+    } else if (const auto* star = fault_.action.get_if<Star>()) {
+      check_one_node(star->center);
+    } else if (const auto* election = fault_.action.get_if<ConstrainedElection>()) {
+      check_one_node(election->center);
+    } else if (const auto* swizzle = fault_.action.get_if<Swizzle>()) {
+      check_spans(*swizzle);
+    } else if (const auto* rate = fault_.action.get_if<RateChange>()) {
       if (rate->factor < Ratio{1, 1000})
-        wrong(ErrorCode::wrong_value, fault.where, "rate: the factor is below 1/1000");
-    } else if (const auto* crash = fault.action.get_if<Crash>()) {
-      check_for_each(fault, "offsets", crash->offsets.size(), crash->nodes);
-    } else if (const auto* rot = fault.action.get_if<BitRot>()) {
-      check_for_each(fault, "records", rot->records.size(), rot->nodes);
+        wrong(ErrorCode::wrong_value, "rate: the factor is below 1/1000");
+    } else if (const auto* crash = fault_.action.get_if<Crash>()) {
+      check_for_each("offsets", crash->offsets.size(), crash->nodes);
+    } else if (const auto* rot = fault_.action.get_if<BitRot>()) {
+      check_for_each("records", rot->records.size(), rot->nodes);
       if (!rot->file.empty() && !scenario_.any_has(Ability::threads))
-        wrong(ErrorCode::conflict, fault.where,
+        wrong(ErrorCode::conflict,
               "bit_rot: only a server or a program with threads has files; remove \"file\"");
-    } else if (const auto* fire = fault.action.get_if<FireTimer>()) {
-      check_timer(fault, *fire);
-    } else if (const auto* rolling = fault.action.get_if<RollingRestart>()) {
-      check_rolling_restart(fault, *rolling);
-      check_version(fault, rolling->nodes, rolling->version);
-    } else if (const auto* stop = fault.action.get_if<GracefulStop>()) {
-      check_version(fault, stop->nodes, stop->version);
-    } else if (const auto* restart = fault.action.get_if<Restart>()) {
+    } else if (const auto* fire = fault_.action.get_if<FireTimer>()) {
+      check_timer(*fire);
+    } else if (const auto* rolling = fault_.action.get_if<RollingRestart>()) {
+      check_rolling_restart(*rolling);
+      check_version(rolling->nodes, rolling->version);
+    } else if (const auto* stop = fault_.action.get_if<GracefulStop>()) {
+      check_version(stop->nodes, stop->version);
+    } else if (const auto* restart = fault_.action.get_if<Restart>()) {
       for (const Selector::Part& part : restart->nodes.parts) {
-        const bool by_role = !part.node && part.group.empty();
         const bool is_random = part.role >= Role::any && part.role <= Role::random;
-        if (!by_role || is_random || part.role == Role::trigger) continue;
+        if (!selects_by_role(part) || is_random || part.role == Role::trigger) continue;
         wrong(ErrorCode::wrong_value, part.at,
               "restart: a " + std::string(name_of(part.role)) +
                   " is up; name nodes, or \"any\" of those that are down, or \"all\"");
@@ -70,43 +73,37 @@ class FaultValidator {
     }
   }
 
- private:
-  void wrong(ErrorCode code, Position at, std::string sentence, std::string_view suggestion = {}) {
-    problems_.push_back({code, at, std::move(sentence), std::string(suggestion)});
-  }
-
-  std::uint32_t nodes() const { return scenario_.server_count() + scenario_.client_count(); }
-
   // Returns the nodes that a selector may pick. REQUIRES that it does not have the role trigger.
   std::vector<NodeId> candidates_of(Selector selector) const {
     for (Selector::Part& part : selector.parts) {
-      if (!part.node && part.group.empty()) part.group = scenario_.scope_of(part).name;
+      if (selects_by_role(part)) part.group = scenario_.scope_of(part).name;
     }
     return named_nodes(selector, scenario_.named_groups());
   }
 
   // A random fault may take any group's leader, and so needs no name.
-  void check_group_of_leader(const Fault& fault) {
-    if (fault.optional && scenario_.has_random_faults) return;
-    for (const Selector::Part& part : leader_parts_of(fault)) {
+  void check_group_of_leader() {
+    if (fault_.optional && scenario_.has_random_faults) return;
+    for (const Selector::Part& part : leader_parts_of(fault_)) {
       std::vector<std::string> choices;
       for (const NodeGroup& group : scenario_.groups) {
         if (group.states_leader()) choices.push_back(formatted("{}/{}", group.name, part.role));
       }
       if (!part.within.empty() || choices.size() < 2) continue;
-      wrong(ErrorCode::conflict, part.at.line == 0 ? fault.where : part.at,
-            formatted("{}: several groups have a {}; expected {}", name_of(fault.action), part.role,
-                      one_of(std::vector<std::string_view>(choices.begin(), choices.end()))),
-            choices.front());
+      wrong(
+          ErrorCode::conflict, part.at.line == 0 ? at_ : part.at,
+          formatted("{}: several groups have a {}; expected {}", name_of(fault_.action), part.role,
+                    one_of(std::vector<std::string_view>(choices.begin(), choices.end()))),
+          choices.front());
     }
   }
 
-  void check_version(const Fault& fault, const Selector& nodes, const std::string& version) {
+  void check_version(const Selector& nodes, const std::string& version) {
     if (version.empty()) return;
     const std::string subject =
-        formatted("{}: the version {}", name_of(fault.action), in_quotes(version));
+        formatted("{}: the version {}", name_of(fault_.action), in_quotes(version));
     if (std::ranges::any_of(nodes.parts, [](const auto& part) { return part.is(Role::trigger); })) {
-      wrong(ErrorCode::conflict, fault.where,
+      wrong(ErrorCode::conflict,
             subject + " cannot go to the trigger, whose group is unknown; name nodes or a group");
       return;
     }
@@ -119,19 +116,18 @@ class FaultValidator {
       if (group.program)
         known.assign(group.program->versions.begin(), group.program->versions.end());
       if (std::ranges::count(known, version) > 0) continue;
-      wrong(ErrorCode::wrong_value, fault.where,
+      wrong(ErrorCode::wrong_value,
             formatted("{} is not in nodes.{}.versions; {}", subject, group.name,
                       known.empty() ? R"(a group with "server" can declare it, as in )"
                                       R"("versions": {"new": {"server": "./new"}})"
                                     : "expected " + one_of(known)),
             closest(version, known));
     }
-    if (!targets.empty())
-      wrong(ErrorCode::conflict, fault.where, subject + " cannot go to a client");
+    if (!targets.empty()) wrong(ErrorCode::conflict, subject + " cannot go to a client");
   }
 
-  void refuse_catch_up(const Fault& fault, const std::string& subject) {
-    wrong(ErrorCode::conflict, fault.where,
+  void refuse_catch_up(const std::string& subject) {
+    wrong(ErrorCode::conflict,
           "rolling_restart: " + subject +
               " shows no replicated log, so wait_until cannot be caught_up; use ready, and a wait "
               "such as 5s",
@@ -139,12 +135,12 @@ class FaultValidator {
   }
 
   // Only a run can tell what a program states, or which node triggers a fault.
-  void check_rolling_restart(const Fault& fault, const RollingRestart& rolling) {
+  void check_rolling_restart(const RollingRestart& rolling) {
     Selector named = rolling.nodes;
     std::erase_if(named.parts, [](const Selector::Part& part) { return part.is(Role::trigger); });
     if (named.parts.empty() && rolling.wait_until == RestartGate::caught_up &&
         !scenario_.any_has(Ability::visible_log))
-      return refuse_catch_up(fault, "the scenario");
+      return refuse_catch_up("the scenario");
     const std::vector<NodeId> targets = candidates_of(named);
     std::uint32_t first = 1;
     const auto check_group = [&](std::string_view name, std::uint32_t count, bool may_show_log,
@@ -153,12 +149,11 @@ class FaultValidator {
           targets, [&](NodeId node) { return node.value >= first && node.value < first + count; });
       first += count;
       if (is_hit && rolling.wait_until == RestartGate::caught_up && !may_show_log)
-        refuse_catch_up(fault, in_quotes(name));
+        refuse_catch_up(in_quotes(name));
       // A sweep draws orders for any group, and marks its faults as optional.
-      if (is_hit && rolling.asks_for_leader() && !may_have_leader && !fault.optional) {
-        wrong(ErrorCode::conflict, fault.where,
-              "rolling_restart: " + in_quotes(name) +
-                  " has no leader; use the order ascending or descending");
+      if (is_hit && rolling.asks_for_leader() && !may_have_leader && !fault_.optional) {
+        wrong(ErrorCode::conflict, "rolling_restart: " + in_quotes(name) +
+                                       " has no leader; use the order ascending or descending");
       }
     };
     for (const NodeGroup& group : scenario_.groups) {
@@ -169,49 +164,45 @@ class FaultValidator {
                 /*may_have_leader=*/false);
   }
 
-  void check_one_node(const Fault& fault, const Selector& selector) {
+  void check_one_node(const Selector& selector) {
     const Selector::Part& part = selector.parts.front();
     const bool one =
         part.node || (part.group.empty() && part.role != Role::all && part.role != Role::minority &&
                       part.role != Role::majority && part.role != Role::random);
     if (selector.parts.size() == 1 && one) return;
-    wrong(ErrorCode::wrong_value, fault.where,
-          std::string(name_of(fault.action)) + ": takes exactly one node");
+    wrong(ErrorCode::wrong_value, formatted("{}: takes exactly one node", name_of(fault_.action)));
   }
 
-  void check_spans(const Fault& fault, const Swizzle& swizzle) {
+  void check_spans(const Swizzle& swizzle) {
     if (!swizzle.spans) return;
     for (const ClogSpan& span : *swizzle.spans) {
-      if (span.node.value > nodes() || span.to.value > nodes() || span.node == span.to ||
-          span.end <= span.begin) {
-        wrong(ErrorCode::wrong_value, fault.where,
+      if (span.node.value > scenario_.node_count() || span.to.value > scenario_.node_count() ||
+          span.node == span.to || span.end <= span.begin) {
+        wrong(ErrorCode::wrong_value,
               "swizzle: a span names one node or the link between two, and ends after it begins");
       }
     }
   }
 
   // A list with one entry per node requires explicit nodes.
-  void check_for_each(const Fault& fault, std::string_view list, std::size_t size,
-                      const Selector& nodes) {
+  void check_for_each(std::string_view list, std::size_t size, const Selector& nodes) {
     if (size == 0) return;
-    const std::string what = std::string(name_of(fault.action)) + ": " + in_quotes(list);
-    if (fault.per_node) {
-      return wrong(ErrorCode::conflict, fault.where,
+    const std::string what = std::string(name_of(fault_.action)) + ": " + in_quotes(list);
+    if (fault_.per_node) {
+      return wrong(ErrorCode::conflict,
                    what + " has one entry per node, so it cannot be combined with \"per_node\"");
     }
     for (const Selector::Part& part : nodes.parts) {
       if (part.node) continue;
-      wrong(ErrorCode::wrong_value, part.at,
-            what + " has one entry per node: name the nodes by number");
-      return;
+      return wrong(ErrorCode::wrong_value, part.at,
+                   what + " has one entry per node: name the nodes by number");
     }
     if (size == nodes.parts.size()) return;
-    wrong(ErrorCode::wrong_value, fault.where,
-          what + " has " + std::to_string(size) + " entries for " +
-              std::to_string(nodes.parts.size()) + " nodes");
+    wrong(ErrorCode::wrong_value,
+          formatted("{} has {} entries for {} nodes", what, size, nodes.parts.size()));
   }
 
-  void check_timer(const Fault& fault, const FireTimer& fire) {
+  void check_timer(const FireTimer& fire) {
     if (fire.timer.empty()) return;
     std::vector<std::string> known;
     for (const NodeGroup& group : scenario_.groups) {
@@ -224,90 +215,75 @@ class FaultValidator {
     if (const AlgorithmInfo* detector = scenario_.detector.algorithm) {
       for (const std::string_view timer : detector->timers) known.emplace_back(timer);
     }
-    if (std::find(known.begin(), known.end(), fire.timer) != known.end()) return;
+    if (std::ranges::contains(known, fire.timer)) return;
     const std::vector<std::string_view> words(known.begin(), known.end());
-    wrong(ErrorCode::unknown_name, fault.where,
+    wrong(ErrorCode::unknown_name,
           "fire_timer: there is no timer " + in_quotes(fire.timer) + "; expected " + one_of(words),
           closest(fire.timer, words));
   }
 
   // `key` is "when" or "until".
-  void check_event(const Fault& fault, const std::string& key, const When& event) {
+  void check_event(const std::string& key, const When& event) {
     if (event.node && event.what >= TriggerEvent::uncommitted) {
-      wrong(ErrorCode::unknown_key, fault.where,
-            key + ": " + in_quotes(name_of(event.what)) +
-                " is a state of the whole group, so it has no \"node\"");
+      wrong(ErrorCode::unknown_key, key + ": " + in_quotes(name_of(event.what)) +
+                                        " is a state of the whole group, so it has no \"node\"");
     }
     if (event.of.empty()) return;
     constexpr std::array named{TriggerEvent::received,  TriggerEvent::sent,
                                TriggerEvent::dropped,   TriggerEvent::fired,
                                TriggerEvent::persisted, TriggerEvent::stated};
-    if (std::find(named.begin(), named.end(), event.what) == named.end()) {
-      return wrong(ErrorCode::unknown_key, fault.where,
+    if (!std::ranges::contains(named, event.what)) {
+      return wrong(ErrorCode::unknown_key,
                    key + ": " + in_quotes(name_of(event.what)) +
                        " has no \"of\"; messages, timers, records and facts have one");
     }
     if (event.what != TriggerEvent::stated) return;
-    if (auto problem = event_name_problem(scenario_, key, event.of, fault.where))
-      problems_.push_back(std::move(*problem));
+    good_ = check_event_name(scenario_, key, event.of, at_, r_) && good_;
   }
 
-  void check_trigger(const Fault& fault) {
-    if (fault.when) check_event(fault, "when", *fault.when);
-    if (fault.until) check_event(fault, "until", fault.until->as_when());
-    const auto named = [&](std::string_view id) {
-      return std::count_if(scenario_.faults.begin(), scenario_.faults.end(),
-                           [&](const Fault& other) { return other.id == id; });
-    };
-    if (!fault.id.empty() && named(fault.id) > 1) {
-      wrong(ErrorCode::duplicate, fault.where, "two faults have the id " + in_quotes(fault.id));
-    }
-    if (!fault.after || named(fault.after->fault) > 0) return;
+  void check_trigger() {
+    if (fault_.when) check_event("when", *fault_.when);
+    if (fault_.until) check_event("until", fault_.until->as_when());
     std::vector<std::string_view> ids;
-    for (const Fault& other : scenario_.faults) {
-      if (!other.id.empty()) ids.push_back(other.id);
+    for (const Fault& each : scenario_.faults) {
+      if (!each.id.empty()) ids.push_back(each.id);
     }
-    wrong(
-        ErrorCode::unknown_name, fault.where,
-        "after: no fault has the id " + in_quotes(fault.after->fault) + "; ids are set with \"id\"",
-        closest(fault.after->fault, ids));
+    if (std::ranges::count(ids, fault_.id) > 1)
+      wrong(ErrorCode::duplicate, "two faults have the id " + in_quotes(fault_.id));
+    if (!fault_.after || std::ranges::contains(scenario_.faults, fault_.after->fault, &Fault::id))
+      return;
+    wrong(ErrorCode::unknown_name,
+          "after: no fault has the id " + in_quotes(fault_.after->fault) +
+              "; ids are set with \"id\"",
+          closest(fault_.after->fault, ids));
   }
 
-  void check_partition(const Fault& fault, const Partition& partition) {
+  void check_partition(const Partition& partition) {
     if (partition.groups.size() < 2) {
-      wrong(
-          ErrorCode::wrong_value, fault.where,
-          "a partition needs at least two groups, got " + std::to_string(partition.groups.size()));
+      wrong(ErrorCode::wrong_value, "a partition needs at least two groups, got " +
+                                        std::to_string(partition.groups.size()));
     }
-    std::vector<NodeId> seen;
+    std::set<NodeId> seen;
     for (const Selector& group : partition.groups) {
       for (const Selector::Part& part : group.parts) {
-        Selector one;
-        one.parts.push_back(part);
         // A group and its zone may have the same name, which then names each node once.
-        const std::vector<NodeId> named = named_nodes(one, scenario_.named_groups());
+        const std::vector<NodeId> named = named_nodes(Selector{{part}}, scenario_.named_groups());
         for (const NodeId node : std::set(named.begin(), named.end())) {
-          if (std::find(seen.begin(), seen.end(), node) != seen.end()) {
-            wrong(ErrorCode::duplicate, part.at,
-                  "the partition names node " + std::to_string(node.value) + " twice");
-          }
-          seen.push_back(node);
+          if (seen.insert(node).second) continue;
+          wrong(ErrorCode::duplicate, part.at,
+                formatted("the partition names node {} twice", node.value));
         }
       }
     }
   }
 
-  const Scenario& scenario_;
-  std::vector<Problem>& problems_;
+  const Fault& fault_;
 };
 
 }  // namespace
 
-std::vector<Problem> fault_problems(const Scenario& scenario, const Fault& fault,
-                                    bool has_valid_names) {
-  std::vector<Problem> problems;
-  FaultValidator(scenario, problems).check_fault(fault, has_valid_names);
-  return problems;
+bool validate_fault(Scenario& scenario, const Fault& fault, bool has_valid_names, Reader& r) {
+  return FaultValidator(scenario, fault, r).check(has_valid_names);
 }
 
 }  // namespace ballast

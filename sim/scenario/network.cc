@@ -80,7 +80,7 @@ std::vector<NodeId> representative_servers(const Network& network, std::uint32_t
 
 Network network_of(const Scenario& scenario, const NetworkSpec& spec,
                    const std::vector<Group>& groups) {
-  const std::uint32_t nodes = scenario.server_count() + scenario.client_count();
+  const std::uint32_t nodes = scenario.node_count();
   const LinkProfile default_profile{spec.latency, spec.loss, spec.duplicate, spec.fifo};
   if (const auto* graph = std::get_if<RouterGraph>(&spec.topology)) {
     std::vector<std::string> zone_by_node(nodes);

@@ -1,6 +1,7 @@
 #include "sim/scenario/notes.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "sim/base/escape.h"
@@ -14,7 +15,6 @@
 #include "sim/scenario/offered_load.h"
 #include "sim/scenario/peer_views.h"
 #include "sim/scenario/programs.h"
-#include "sim/scenario/router_problems.h"
 #include "sim/scenario/stores.h"
 #include "sim/scenario/tiers.h"
 #include "sim/scenario/timeout_notes.h"
@@ -400,6 +400,26 @@ void note_limits_of_product_models(const Scenario& s, const Notes& notes) {
                 "differs from its product after a pause: it handles its backlog in the order of "
                 "arrival, so a deposed leader loses writes that the product may pass on");
   }
+}
+
+// The zones from which no route leads to the first zone.
+std::vector<std::string> isolated_zones(const RouterGraph& graph, const NetworkSpec& network) {
+  std::map<std::string, std::vector<std::string>> neighbours;
+  for (const RouterLink& link : graph.links) {
+    neighbours[link.between.front()].push_back(link.between.back());
+    neighbours[link.between.back()].push_back(link.between.front());
+  }
+  // A router leaves the map when the search reaches it.
+  for (std::vector open{network.zones.front().zone}; !open.empty();) {
+    const auto reached = neighbours.extract(open.back());
+    open.pop_back();
+    if (reached) open.insert(open.end(), reached.mapped().begin(), reached.mapped().end());
+  }
+  std::vector<std::string> isolated;
+  for (const ZoneSpec& zone : network.zones) {
+    if (neighbours.contains(zone.zone)) isolated.push_back(zone.zone);
+  }
+  return isolated;
 }
 
 void note_network(const Scenario& s, const Notes& notes) {

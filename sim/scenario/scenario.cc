@@ -170,8 +170,9 @@ std::vector<bool> who_gets_workload(const Scenario& s) {
 
 }  // namespace
 
-const NodeGroup& Scenario::workload_target() const {
-  return *std::ranges::find(groups, workload->target, &NodeGroup::name);
+const NodeGroup* Scenario::find_group(std::string_view group_name) const {
+  const auto found = std::ranges::find(groups, group_name, &NodeGroup::name);
+  return found == groups.end() ? nullptr : &*found;
 }
 
 bool SweepState::is_pinned(std::string_view path) const {
@@ -269,7 +270,7 @@ std::vector<Group> Scenario::named_groups() const {
 }
 
 const NodeGroup& Scenario::scope_of(const Selector::Part& role) const {
-  if (!role.within.empty()) return *std::ranges::find(groups, role.within, &NodeGroup::name);
+  if (!role.within.empty()) return *find_group(role.within);
   const auto stating = std::ranges::find_if(groups, &NodeGroup::states_leader);
   return role.asks_for_leader() && stating != groups.end() ? *stating : groups.front();
 }

@@ -507,6 +507,8 @@ struct Scenario : ScenarioFormat, SweepState {
   bool has_template() const { return workload && workload->test_template; }
   // The commands of a template run on the servers, so such a workload has no clients.
   std::uint32_t client_count() const { return workload && !has_template() ? workload->clients : 0; }
+  std::uint32_t node_count() const { return server_count() + client_count(); }
+  const NodeGroup* find_group(std::string_view group_name) const;  // null if there is none
   // Whether one of `groups` has the ability, with its options and on this network.
   bool has(const NodeGroup& group, Ability ability) const;
   bool all_have(Ability ability) const;
@@ -534,7 +536,7 @@ struct Scenario : ScenarioFormat, SweepState {
   // RoleTracker::scope_of(). REQUIRES a validated part.
   const NodeGroup& scope_of(const Selector::Part& role) const;
   // REQUIRES a validated scenario with a workload.
-  const NodeGroup& workload_target() const;
+  const NodeGroup& workload_target() const { return *find_group(workload->target); }
   // Whether one of `groups` is the workload's target, or among the members of the target.
   bool gets_workload(const NodeGroup& group) const;
   // The groups that answer the requests for one of `groups`: the group itself or, if it forwards
@@ -562,6 +564,7 @@ std::vector<Operation> operations_of(const Workload& workload);
 // Whether some of them have a result that a built-in check could find wrong. A job has no result,
 // and only the user knows that of a custom operation.
 bool has_known_results(const Workload& workload);
+inline bool selects_by_role(const Selector::Part& part) { return !part.node && part.group.empty(); }
 // The nodes that a selector names by number or by one of these groups. Roles add none.
 std::vector<NodeId> named_nodes(const Selector& selector, const std::vector<Group>& groups);
 // Whether clients retry a request without limit until it times out.

@@ -11,7 +11,6 @@
 #include "sim/scenario/notes.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/scenario.h"
-#include "sim/scenario/workload_problems.h"
 
 namespace ballast {
 namespace {

@@ -29,8 +29,8 @@ std::string promise_of(const NodeGroup& group, const Workload& workload, PeerVie
 std::vector<Store> stores_of(const Scenario& s) {
   std::vector<Store> stores;
   if (!s.workload || !has_known_results(*s.workload)) return stores;
-  const auto target = std::ranges::find(s.groups, s.workload->target, &NodeGroup::name);
-  if (target == s.groups.end()) return stores;
+  const NodeGroup* target = s.find_group(s.workload->target);
+  if (target == nullptr) return stores;
   const bool is_one = s.is_one_store(*target);
   PeerViews views(s);
   for (const NodeGroup* group : s.serving_groups(*target)) {

@@ -19,7 +19,7 @@ std::int64_t size_of_call_tree(const Scenario& scenario, const NodeGroup& asked,
   for (const NodeGroup* server : scenario.serving_groups(asked)) {
     std::int64_t size = 1;
     for (const Callee& each : server->callees()) {
-      const NodeGroup& callee = *std::ranges::find(scenario.groups, each.group, &NodeGroup::name);
+      const NodeGroup& callee = *scenario.find_group(each.group);
       size = std::min(size + each.max_calls * size_of_call_tree(scenario, callee, known), max_size);
     }
     largest = std::max(largest, size);
@@ -49,8 +49,8 @@ std::vector<const NodeGroup*> tiers_from(const Scenario& scenario, const NodeGro
   std::vector<const NodeGroup*> tiers = scenario.reached_from(first);
   for (std::size_t i = 0; i < tiers.size(); ++i) {
     for (const Callee& each : tiers[i]->callees()) {
-      const auto callee = std::ranges::find(scenario.groups, each.group, &NodeGroup::name);
-      if (callee == scenario.groups.end()) continue;
+      const NodeGroup* callee = scenario.find_group(each.group);
+      if (callee == nullptr) continue;
       for (const NodeGroup* reached : scenario.reached_from(*callee)) {
         if (std::ranges::count(tiers, reached) == 0) tiers.push_back(reached);
       }

@@ -1,23 +1,23 @@
-#include "sim/scenario/workload_problems.h"
-
+// Implements validate_workload().
+#include <algorithm>
 #include <array>
 #include <map>
-#include <utility>
 
 #include "sim/check/linearizable.h"
 #include "sim/scenario/defaults.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/stores.h"
+#include "sim/scenario/validator.h"
 
 namespace ballast {
 namespace {
 
-class WorkloadValidator {
+class WorkloadValidator : Validator {
  public:
-  WorkloadValidator(Scenario& scenario, const Places& places)
-      : scenario_(scenario), workload_(*scenario.workload), places_(places) {}
+  WorkloadValidator(Scenario& scenario, const Places& places, Reader& r)
+      : Validator(scenario, r, places.workload), workload_(*scenario.workload), places_(places) {}
 
-  std::vector<Problem> check(const NodeGroup& target) {
+  bool check(const NodeGroup& target) {
     const std::vector<const NodeGroup*> serving = scenario_.serving_groups(target);
     if (!serving.empty() && !is_unstarted(*serving.front())) choose_operations(*serving.front());
     for (const NodeGroup* group : serving) check_operations(*group);
@@ -53,17 +53,10 @@ class WorkloadValidator {
       wrong(ErrorCode::wrong_value,
             "workload.arrivals has a rate of 0; leave the workload out instead");
     }
-    return std::move(problems_);
+    return good_;
   }
 
  private:
-  void wrong(ErrorCode code, Position at, std::string sentence) {
-    problems_.push_back({code, at, std::move(sentence)});
-  }
-  void wrong(ErrorCode code, std::string sentence) {
-    wrong(code, places_.workload, std::move(sentence));
-  }
-
   void choose_operations(const NodeGroup& group) {
     const OperationMix usual = served_operations(group);
     if (workload_.operations.total() == 0) {
@@ -128,15 +121,15 @@ class WorkloadValidator {
       if (each.server && scenario_.has_pinned_clients()) {
         wrong(ErrorCode::unsupported,
               "workload.script names a server, but a client of this protocol keeps to one node");
-      } else if (each.server && std::count(servers.begin(), servers.end(), each.server) == 0) {
-        wrong(ErrorCode::conflict, "workload.script names the server " + to_text(each.server) +
-                                       ", which is not in the target group " +
-                                       in_quotes(target.name));
+      } else if (each.server && !std::ranges::contains(servers, each.server)) {
+        wrong(ErrorCode::conflict,
+              formatted("workload.script names the server {}, which is not in the target group {}",
+                        to_text(each.server), in_quotes(target.name)));
       }
       if (each.client > workload_.clients) {
-        wrong(ErrorCode::unknown_name, "workload.script names client " +
-                                           std::to_string(each.client) + "; the workload has " +
-                                           std::to_string(workload_.clients));
+        wrong(ErrorCode::unknown_name,
+              formatted("workload.script names client {}; the workload has {}", each.client,
+                        workload_.clients));
       }
       if (each.at > Time{} + scenario_.duration) {
         wrong(ErrorCode::conflict,
@@ -161,8 +154,7 @@ class WorkloadValidator {
     for (const NodeGroup& group : scenario_.groups) {
       const Traits traits = group.traits();
       if (traits.takes(jobs.name())) continue;
-      const std::string runs =
-          "nodes." + group.name + " runs " + std::string(group.algorithm->name);
+      const std::string runs = formatted("nodes.{} runs {}", group.name, group.algorithm->name);
       for (const JobModelInfo& needed : job_models()) {
         if (needed.name != traits.job_model) continue;
         wrong(ErrorCode::missing_key, group.at,
@@ -177,56 +169,14 @@ class WorkloadValidator {
     }
   }
 
-  Scenario& scenario_;
   Workload& workload_;
   const Places& places_;
-  std::vector<Problem> problems_;
 };
-
-std::vector<Problem> problems_with_target(Scenario scenario, const NodeGroup& target,
-                                          const Places& places) {
-  scenario.workload->target = target.name;
-  Problems found;
-  Reader r(found, "scenario");
-  cross_validate(scenario, places, r);
-  return found.sorted();
-}
 
 }  // namespace
 
-bool check_default_target(const Scenario& s, const Places& places, Reader& r) {
-  if (s.client_count() == 0 || !s.workload->target.empty() || s.groups.size() == 1 ||
-      r.has_problems())
-    return true;
-  const NodeGroup& first = s.groups.front();
-  const std::vector<Problem> problems = problems_with_target(s, first, places);
-  const auto may_blame_target = [&](const Problem& each) {
-    return each.code == ErrorCode::unsupported || each.at == first.at;
-  };
-  if (std::ranges::none_of(problems, may_blame_target)) return true;
-  // Another group can serve the workload if it ends some of the problems, and brings no new one.
-  std::vector<std::string_view> able;
-  std::vector<Problem> left;
-  const auto is_known = [&](const Problem& each) { return std::ranges::count(problems, each) > 0; };
-  for (std::size_t i = 1; i < std::min(s.groups.size(), max_listed_names); ++i) {
-    std::vector<Problem> own = problems_with_target(s, s.groups[i], places);
-    if (own.size() >= problems.size() || !std::ranges::all_of(own, is_known)) continue;
-    able.push_back(s.groups[i].name);
-    left = std::move(own);
-  }
-  if (able.empty()) return true;
-  const std::string advice =
-      "; the first group is the default of workload.target, so set that to " + one_of(able);
-  for (const Problem& each : problems) {
-    r.error(each.code, each.at, each.sentence + (std::ranges::count(left, each) == 0 ? advice : ""),
-            each.suggestion);
-  }
-  return false;
-}
-
-std::vector<Problem> workload_problems(Scenario& scenario, const NodeGroup& target,
-                                       const Places& places) {
-  return WorkloadValidator(scenario, places).check(target);
+bool validate_workload(Scenario& scenario, const Places& places, Reader& r) {
+  return WorkloadValidator(scenario, places, r).check(scenario.workload_target());
 }
 
 }  // namespace ballast
