@@ -97,22 +97,17 @@ class IdleFault {
     return {};
   }
 
-  static bool has_role(const Selector& selector) {
-    return std::any_of(selector.parts.begin(), selector.parts.end(),
-                       [](const Selector::Part& part) { return !part.node && part.group.empty(); });
-  }
-
   // Whether the selector may pick a server of a group with this quality. A role may pick any
   // server.
   template <class Test>
   bool may_hit(const Selector& selector, Test has_quality) const {
     const std::vector<NodeId> named = named_nodes(selector, groups_);
+    const bool has_role = std::ranges::any_of(selector.parts, selects_by_role);
     for (std::size_t i = 0; i < s_.groups.size(); ++i) {
       const auto is_inside = [&](NodeId node) {
         return node >= groups_[i].nodes.front() && node <= groups_[i].nodes.back();
       };
-      if (has_quality(s_.groups[i]) &&
-          (has_role(selector) || std::any_of(named.begin(), named.end(), is_inside)))
+      if (has_quality(s_.groups[i]) && (has_role || std::ranges::any_of(named, is_inside)))
         return true;
     }
     return false;
@@ -121,8 +116,8 @@ class IdleFault {
   bool may_hit_client(const Selector& selector) const {
     const std::vector<NodeId> named = named_nodes(selector, groups_);
     const auto is_client = [&](NodeId node) { return node.value > s_.server_count(); };
-    return s_.workload &&
-           (has_role(selector) || std::any_of(named.begin(), named.end(), is_client));
+    return s_.workload && (std::ranges::any_of(selector.parts, selects_by_role) ||
+                           std::ranges::any_of(named, is_client));
   }
 
   const Scenario& s_;
@@ -151,7 +146,7 @@ void note_roles_of_two_groups(const Scenario& s, FaultAction action, const std::
   std::optional<Role> other;
   for_each_selector(action, [&](const Selector& selector) {
     for (const Selector::Part& part : selector.parts) {
-      if (part.node || !part.group.empty()) continue;
+      if (!selects_by_role(part)) continue;
       if (&s.scope_of(part) != &s.groups.front()) led = &s.scope_of(part);
       if (!part.asks_for_leader() && part.role < Role::balancer) other = part.role;
     }

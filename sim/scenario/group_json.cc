@@ -46,29 +46,26 @@ void report_missing_algorithm(const Value& group, ObjectReader& object, Reader& 
 }
 
 // A name that is no typing error and no synonym is probably that of a product, or a command.
-void report_unknown_algorithm(const Value& algorithm, Reader& r) {
+bool report_unknown_algorithm(const Value& algorithm, Reader& r) {
   const std::vector<std::string_view> names = algorithm_names();
   const std::string_view starter = programs().starter_for(algorithm.text);
   const NameMatch match = best_match(algorithm.text, names);
   const bool is_command = algorithm.text.find_first_of(" /") != std::string::npos;
   const bool is_similar = match.likeness > (is_command ? Likeness::shared_words : Likeness::none);
-  if (!needs_absent_part(algorithm.text).empty() || (starter.empty() && is_similar)) {
-    r.unknown(algorithm.at, algorithm.text, names);
-    return;
-  }
+  if (!needs_absent_part(algorithm.text).empty() || (starter.empty() && is_similar))
+    return r.unknown(algorithm.at, algorithm.text, names);
   std::string sentence = formatted("{} is {}; ", r.path(), in_quotes(algorithm.text));
   if (starter.empty() && !is_command) {
-    r.error(ErrorCode::unknown_name, algorithm.at,
-            sentence + formatted("expected {}; {}",
-                                 one_of(names) + " (`ballast list algorithms --all`)",
-                                 how_to_run_servers));
-    return;
+    sentence += formatted("expected {} (`ballast list algorithms --all`); {}", one_of(names),
+                          how_to_run_servers);
+    return r.error(ErrorCode::unknown_name, algorithm.at, sentence);
   }
   sentence += formatted("that is no built-in algorithm; {}", how_to_run_servers);
   if (!starter.empty())
     sentence += formatted("; `ballast new scenario {}` writes an example", starter);
   const bool has_model = match.likeness >= Likeness::synonym;
-  r.error(ErrorCode::unknown_name, algorithm.at, sentence, has_model ? match.name : "server");
+  return r.error(ErrorCode::unknown_name, algorithm.at, sentence,
+                 has_model ? match.name : "server");
 }
 
 // Reports each option that the whole group must share, and that the JSON of a variant changes.
@@ -80,10 +77,9 @@ bool keeps_group_wide_options(const Value& v, const NodeVariant& variant, const 
     const Value* member = v.find(field->name);
     const Reader::Level level = r.enter(field->name);
     good = r.error(ErrorCode::conflict, member != nullptr ? member->key_at : v.at,
-                   std::string(r.path()) +
-                       " must be the same on all nodes of the group, so a variant cannot change "
-                       "it; set it in nodes." +
-                       group.name + ".config");
+                   formatted("{} must be the same on all nodes of the group, so a variant cannot "
+                             "change it; set it in nodes.{}.config",
+                             r.path(), group.name));
   }
   return good;
 }
@@ -111,8 +107,7 @@ struct NodeGroup::AlgorithmCodec {
   static bool read(const Value& v, NodeGroup& group, KeyContext& in) {
     if (command_of(in.parent) != nullptr) return true;  // Programs::read() reports the conflict.
     if (v.is(Value::Kind::string)) group.algorithm = find_algorithm(v.text);
-    if (group.algorithm == nullptr) report_unknown_algorithm(v, in.r);
-    return group.algorithm != nullptr;
+    return group.algorithm != nullptr || report_unknown_algorithm(v, in.r);
   }
   static void write(JsonWriter& w, const NodeGroup& group) {
     if (group.program) return programs().write(w, group);

@@ -42,19 +42,6 @@ Hardware hardware_named(std::string_view name) {
   return hardware;
 }
 
-bool read_hardware(const Value& name, Scenario& scenario, Reader& r) {
-  const std::vector<std::string_view> names = hardware_names();
-  std::size_t index = 0;
-  if (!read_word(name, index, r, names)) return false;
-  const Hardware hardware = hardware_named(names[index]);
-  scenario.hardware = names[index];
-  scenario.cpu = hardware.cpu;
-  scenario.nic = hardware.nic;
-  scenario.disk = hardware.disk;
-  scenario.network.latency = hardware.latency;
-  return true;
-}
-
 std::string preset_scope(const Scenario& scenario) {
   if (scenario.hardware.empty()) return {};
   const FittedTo fitted = hardware_named(scenario.hardware).fitted_to;

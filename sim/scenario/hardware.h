@@ -37,9 +37,6 @@ std::vector<std::string_view> hardware_names();
 // REQUIRES one of these names.
 Hardware hardware_named(std::string_view name);
 
-// Gives the scenario the settings of the preset that `name` names, or reports an unknown one.
-bool read_hardware(const Value& name, Scenario& scenario, Reader& r);
-
 // Describes the measurements behind the scenario's preset; empty without a preset.
 std::string preset_scope(const Scenario& scenario);
 // A phrase for each way in which the scenario leaves those measurements, such as "5 servers".

@@ -9,6 +9,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/json_parser.h"
+#include "sim/base/sentence.h"
 #include "sim/base/text.h"
 
 namespace ballast {
@@ -19,7 +20,7 @@ namespace {
 class Cursor {
  public:
   Cursor(std::string_view text, std::uint32_t source) : text_(text), at_{source, 1, 1} {
-    if (text_.substr(0, 3) == "\xEF\xBB\xBF") offset_ = 3;
+    if (text_.starts_with("\xEF\xBB\xBF")) offset_ = 3;
   }
 
   std::size_t offset() const { return offset_; }
@@ -57,7 +58,7 @@ class Cursor {
   // To the token of the next value, key or bracket, past the punctuation between them.
   void skip_to_value() {
     skip_blanks();
-    while (offset_ < text_.size() && (text_[offset_] == ',' || text_[offset_] == ':')) {
+    while (character() == ',' || character() == ':') {
       advance_to(offset_ + 1);
       skip_blanks();
     }
@@ -75,11 +76,8 @@ class Cursor {
     if (rest.empty()) return 0;
     if (rest[0] == '"') {
       for (std::size_t i = 1; i < rest.size(); ++i) {
-        if (rest[i] == '\\') {
-          ++i;
-        } else if (rest[i] == '"') {
-          return i + 1;
-        }
+        if (rest[i] == '"') return i + 1;
+        if (rest[i] == '\\') ++i;
       }
       return rest.size();
     }
@@ -124,18 +122,12 @@ class Builder final : public JsonHandler {
 
   Value take_root() { return std::move(root_); }
 
-  bool null() override { return scalar(Value::Kind::null) != nullptr; }
-  bool boolean(bool truth) override {
-    Value* v = scalar(Value::Kind::boolean);
-    if (v != nullptr) v->truth = truth;
-    return v != nullptr;
-  }
-  bool integer(std::int64_t) override { return number(); }
-  bool other_number(const std::string&) override { return number(); }
+  bool null() override { return scalar(Value::Kind::null); }
+  bool boolean(bool truth) override { return scalar(Value::Kind::boolean, truth); }
+  bool integer(std::int64_t) override { return scalar(Value::Kind::number); }
+  bool other_number(const std::string&) override { return scalar(Value::Kind::number); }
   bool string(std::string& text) override {
-    Value* v = scalar(Value::Kind::string);
-    if (v != nullptr) v->text = std::move(text);
-    return v != nullptr;
+    return scalar(Value::Kind::string, false, std::move(text));
   }
   bool key(std::string& name) override {
     cursor_.skip_to_value();
@@ -178,15 +170,14 @@ class Builder final : public JsonHandler {
     v->key_at = std::exchange(key_at_, {});
     return v;
   }
-  Value* scalar(Value::Kind kind) {
+  // The text of a number is its token.
+  bool scalar(Value::Kind kind, bool truth = false, std::string text = {}) {
     Value* v = append(kind);
-    if (v != nullptr) token_ = cursor_.take_token();
-    return v;
-  }
-  bool number() {
-    Value* v = scalar(Value::Kind::number);
-    if (v != nullptr) v->text = token_;
-    return v != nullptr;
+    if (v == nullptr) return false;
+    const std::string_view token = cursor_.take_token();
+    v->truth = truth;
+    v->text = kind == Value::Kind::number ? std::string(token) : std::move(text);
+    return true;
   }
   bool open(Value::Kind kind) {
     Value* v = append(kind);
@@ -206,21 +197,9 @@ class Builder final : public JsonHandler {
     return true;
   }
   static bool can_start(Value::Kind kind, char c) {
-    switch (kind) {
-      case Value::Kind::null:
-        return c == 'n';
-      case Value::Kind::boolean:
-        return c == 't' || c == 'f';
-      case Value::Kind::number:
-        return c == '-' || (c >= '0' && c <= '9');
-      case Value::Kind::string:
-        return c == '"';
-      case Value::Kind::array:
-        return c == '[';
-      case Value::Kind::object:
-        return c == '{';
-    }
-    return false;
+    // These are the possible first characters, by Value::Kind.
+    constexpr std::array<std::string_view, 6> firsts{"n", "tf", "-0123456789", "\"", "[", "{"};
+    return firsts[std::to_underlying(kind)].contains(c);
   }
   void report_duplicates(Value& object);
   unsigned byte_at(std::size_t offset) const { return static_cast<unsigned char>(text_[offset]); }
@@ -233,31 +212,21 @@ class Builder final : public JsonHandler {
   std::vector<Value*> open_;
   std::string key_;
   Position key_at_;
-  std::string_view token_;
   std::size_t values_ = 0;
 };
 
 // Reports and removes duplicate keys.
 void Builder::report_duplicates(Value& object) {
-  std::map<std::string_view, Position> first;
-  std::vector<bool> again(object.children.size());
-  for (std::size_t i = 0; i < object.children.size(); ++i) {
-    const Value& child = object.children[i];
-    if (is_comment_key(child.key)) continue;
+  std::map<std::string, Position> first;
+  std::erase_if(object.children, [&](const Value& child) {
+    if (is_comment_key(child.key)) return false;
     const auto [before, is_new] = first.emplace(child.key, child.key_at);
-    again[i] = !is_new;
-    if (is_new) continue;
+    if (is_new) return false;
     problems_.add(ErrorCode::duplicate, child.key_at,
-                  "key " + in_quotes(child.key) + " appears twice (first at " +
-                      std::to_string(before->second.line) + ":" +
-                      std::to_string(before->second.column) + ")");
-  }
-  if (first.size() == object.children.size()) return;
-  std::vector<Value> kept;
-  for (std::size_t i = 0; i < object.children.size(); ++i) {
-    if (!again[i]) kept.push_back(std::move(object.children[i]));
-  }
-  object.children = std::move(kept);
+                  formatted("key {} appears twice (first at {}:{})", in_quotes(child.key),
+                            before->second.line, before->second.column));
+    return true;
+  });
 }
 
 struct ParserComplaint {
@@ -269,11 +238,8 @@ struct ParserComplaint {
 // error at line 1, column 8: syntax error while parsing value - unexpected '}'; last read: '{}';
 // expected string literal". What was read may be anything, and the snippet shows it.
 ParserComplaint complaint_in(std::string text) {
-  struct Expectation {
-    std::string_view theirs;
-    std::string_view ours;
-  };
-  static constexpr std::array<Expectation, 6> expectations = {{
+  // Each pair has their words, and then ours.
+  static constexpr std::array<std::pair<std::string_view, std::string_view>, 6> expectations = {{
       {"; expected string literal", "; expected a key in double quotes"},
       {"; expected '[', '{', or a literal", "; expected a value"},
       {"; expected ']'", "; expected ',' or ']'"},
@@ -282,10 +248,10 @@ ParserComplaint complaint_in(std::string text) {
       {"; expected end of input", "; expected nothing more"},
   }};
   std::string expected;
-  for (const Expectation& each : expectations) {
-    if (!text.ends_with(each.theirs)) continue;
-    text.resize(text.size() - each.theirs.size());
-    expected = each.ours;
+  for (const auto& [theirs, ours] : expectations) {
+    if (!text.ends_with(theirs)) continue;
+    text.resize(text.size() - theirs.size());
+    expected = ours;
     break;
   }
   text.erase(std::min(text.find("; last read: '"), text.size()));
@@ -335,33 +301,29 @@ bool Builder::parse_error(const JsonError& error) {
   return false;
 }
 
-std::optional<Value> parse(std::string_view text, std::uint32_t source, bool limited,
+std::optional<Value> parse(std::string_view text, std::string_view name, bool limited,
                            Problems& problems) {
-  const auto place = [&](std::size_t offset) {
-    Cursor cursor(text, source);
-    cursor.advance_to(offset);
-    return cursor.at();
+  // Errors quote no lines of a very long text, which would have to be copied.
+  const bool is_long = text.size() > json_max_bytes;
+  const std::uint32_t source = problems.add_source(std::string(name), is_long ? "" : text);
+  const auto refuse = [&](ErrorCode code, std::size_t offset, std::string sentence) {
+    Cursor place(text, source);
+    place.advance_to(offset);
+    problems.add(code, place.at(), std::move(sentence));
+    return std::nullopt;
   };
-  if (limited && text.size() > json_max_bytes) {
-    problems.add(ErrorCode::too_large, {source, 1, 1},
-                 "the text is longer than " + std::to_string(json_max_bytes >> 20) + " MiB");
-    return std::nullopt;
-  }
+  if (limited && is_long)
+    return refuse(ErrorCode::too_large, 0,
+                  formatted("the text is longer than {} MiB", json_max_bytes >> 20));
   // The parser has no good message for the next three cases.
-  if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) {
-    problems.add(ErrorCode::syntax, {source, 1, 1}, "the text is UTF-16; expected UTF-8");
-    return std::nullopt;
-  }
-  if (const std::size_t zero = text.find('\0'); zero != std::string_view::npos) {
-    problems.add(ErrorCode::syntax, place(zero), "this is not text: it contains a zero byte");
-    return std::nullopt;
-  }
+  if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF"))
+    return refuse(ErrorCode::syntax, 0, "the text is UTF-16; expected UTF-8");
+  if (const std::size_t zero = text.find('\0'); zero != std::string_view::npos)
+    return refuse(ErrorCode::syntax, zero, "this is not text: it contains a zero byte");
   Cursor cursor(text, source);
   cursor.skip_blanks();
-  if (cursor.offset() == text.size()) {
-    problems.add(ErrorCode::syntax, {source, 1, 1}, "the text is empty; expected a JSON object");
-    return std::nullopt;
-  }
+  if (cursor.offset() == text.size())
+    return refuse(ErrorCode::syntax, 0, "the text is empty; expected a JSON object");
   Builder builder(text, source, limited, problems);
   if (!parse_json_events(text, JsonComments::skipped, builder)) return std::nullopt;
   return builder.take_root();
@@ -370,14 +332,9 @@ std::optional<Value> parse(std::string_view text, std::uint32_t source, bool lim
 // The value of an option: JSON if it is JSON, else a string.
 Value option_value(std::string_view text, Position at, Problems& problems) {
   Problems found;
-  std::optional<Value> parsed = parse(text, found.add_source("option"), true, found);
-  if (parsed) {
-    for (const Problem& problem : found.sorted()) problems.add(problem.code, at, problem.sentence);
-  } else {
-    parsed.emplace();
-    parsed->kind = Value::Kind::string;
-    parsed->text = text;
-  }
+  std::optional<Value> parsed = parse(text, "option", true, found);
+  if (!parsed) return {Value::Kind::string, false, std::string(text), {}, at, {}, at};
+  for (const Problem& problem : found.sorted()) problems.add(problem.code, at, problem.sentence);
   move_to(*parsed, at);
   return std::move(*parsed);
 }
@@ -405,9 +362,8 @@ Value* child_of(Value& parent, std::string_view name, Position at, Problems& pro
       return &parent.children[index];
     }
     problems.add(ErrorCode::unknown_key, at,
-                 "no element " + in_quotes(name) + " in a list of " +
-                     std::to_string(parent.children.size()) +
-                     ", numbered from 0; \"+\" appends one");
+                 formatted(R"(no element {} in a list of {}, numbered from 0; "+" appends one)",
+                           in_quotes(name), parent.children.size()));
     return nullptr;
   }
   if (!parent.is(Value::Kind::object)) {
@@ -415,20 +371,9 @@ Value* child_of(Value& parent, std::string_view name, Position at, Problems& pro
                  "no member " + in_quotes(name) + " in " + to_text(parent));
     return nullptr;
   }
-  for (Value& child : parent.children) {
-    if (child.key == name) return &child;
-  }
-  Value made;
-  made.kind = Value::Kind::object;
-  made.at = at;
-  made.key = name;
-  made.key_at = at;
-  return &parent.children.emplace_back(std::move(made));
-}
-
-// Errors quote no lines of a very long text, which would have to be copied.
-std::uint32_t source_of(std::string_view text, std::string_view name, Problems& problems) {
-  return problems.add_source(std::string(name), text.size() <= json_max_bytes ? text : "");
+  if (Value* child = parent.find(name)) return child;
+  return &parent.children.emplace_back(
+      Value{.kind = Value::Kind::object, .at = at, .key = std::string(name), .key_at = at});
 }
 
 }  // namespace
@@ -440,12 +385,12 @@ void move_to(Value& v, Position at) {
 }
 
 std::optional<Value> parse_json(std::string_view text, std::string_view name, Problems& problems) {
-  return parse(text, source_of(text, name, problems), false, problems);
+  return parse(text, name, false, problems);
 }
 
 std::optional<Value> parse_limited_json(std::string_view text, std::string_view name,
                                         Problems& problems) {
-  return parse(text, source_of(text, name, problems), true, problems);
+  return parse(text, name, true, problems);
 }
 
 bool set_value(Value& root, std::string_view assignment, Problems& problems,
@@ -459,11 +404,9 @@ bool set_value(Value& root, std::string_view assignment, Problems& problems,
     return false;
   }
   Value* place = &root;
-  for (std::size_t start = 0; start <= path.size();) {
-    const std::size_t end = std::min(path.find('.', start), path.size());
-    place = child_of(*place, path.substr(start, end - start), at, problems);
+  for (const std::string& step : parts_between('.', path)) {
+    place = child_of(*place, step, at, problems);
     if (place == nullptr) return false;
-    start = end + 1;
   }
   Value value = option_value(assignment.substr(equals + 1), at, problems);
   value.key = std::move(place->key);

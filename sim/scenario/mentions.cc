@@ -1,7 +1,5 @@
 #include "sim/scenario/mentions.h"
 
-#include "sim/scenario/programs.h"
-
 namespace ballast {
 
 Mentions::Mentions(const Scenario& scenario) {
@@ -16,23 +14,17 @@ Mentions::Mentions(const Scenario& scenario) {
     for (std::size_t at = options.find('"'); at != std::string::npos;) {
       std::size_t end = at + 1;
       while (options.at(end) != '"') end += options[end] == '\\' ? 2u : 1u;
-      add(by_text_[options.substr(at, end + 1 - at)], group);
+      const std::string text = options.substr(at, end + 1 - at);
+      if (text != to_json(group.name)) texts_.insert(text);
       at = options.find('"', end + 1);
     }
-    if (!group.abilities.has(Ability::declared_types)) add(programs_, group);
+    if (!group.abilities.has(Ability::declared_types)) ++programs_;
   }
 }
 
 bool Mentions::is_named_by_another(const NodeGroup& group) const {
-  const auto has_another = [&](const Groups& groups) {
-    return groups.size() > 1 || (groups.size() == 1 && groups.front() != &group);
-  };
-  const auto found = by_text_.find(to_json(group.name));
-  return has_another(programs_) || (found != by_text_.end() && has_another(found->second));
-}
-
-void Mentions::add(Groups& groups, const NodeGroup& group) {
-  if (groups.empty() || (groups.size() == 1 && groups.front() != &group)) groups.push_back(&group);
+  const std::size_t own = group.abilities.has(Ability::declared_types) ? 0 : 1;
+  return programs_ > own || texts_.contains(to_json(group.name));
 }
 
 }  // namespace ballast

@@ -145,7 +145,7 @@ std::string brief_json(const T& v, const TypeInfo& type) {
 void name_clients(Selector& selector, std::uint32_t servers) {
   for (Selector::Part& part : selector.parts) {
     if (part.node.value <= servers) continue;
-    part.group = "c" + std::to_string(part.node.value - servers);
+    part.group = node_id_text(part.node, servers);
     part.node = {};
   }
 }
@@ -156,9 +156,8 @@ void name_group(Selector& selector, const Group& group) {
     return std::binary_search(group.nodes.begin(), group.nodes.end(), part.node);
   };
   std::vector<Selector::Part>& parts = selector.parts;
-  const auto listed =
-      static_cast<std::size_t>(std::count_if(parts.begin(), parts.end(), is_member));
-  if (listed == 0 || listed != group.nodes.size()) return;
+  const auto listed = std::ranges::count_if(parts, is_member);
+  if (listed == 0 || listed != std::ssize(group.nodes)) return;
   *std::find_if(parts.begin(), parts.end(), is_member) = Selector::group(group.name).parts[0];
   std::erase_if(parts, is_member);
 }

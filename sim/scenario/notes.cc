@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "sim/base/escape.h"
@@ -22,11 +23,6 @@
 namespace ballast {
 namespace {
 
-template <class List, class T>
-bool lists(const List& list, const T& item) {
-  return std::find(list.begin(), list.end(), item) != list.end();
-}
-
 template <class... Kinds>
 bool has_fault(const Scenario& s) {
   return std::ranges::any_of(s.faults,
@@ -36,7 +32,7 @@ bool has_fault(const Scenario& s) {
 // --- Algorithms ----------------------------------------------------------------------------------
 
 bool asks_for(const Workload& workload, Operation operation) {
-  return lists(operations_of(workload), operation);
+  return std::ranges::contains(operations_of(workload), operation);
 }
 
 // An algorithm that overrides connect() may also find its callers by their type.
@@ -106,8 +102,7 @@ void note_options(const NodeGroup& group, const Peers& peers, const Notes& notes
       if (changes(note)) notes.within(variant).adopt(note);
     }
     std::erase_if(common, [&](const Note& note) {
-      return std::none_of(own.begin(), own.end(),
-                          [&](const Note& other) { return other.setting == note.setting; });
+      return !std::ranges::contains(own, note.setting, &Note::setting);
     });
     if (changed.empty() && group.abilities.has(Ability::declared_types)) {
       notes.no_effect(variant, "its options are those of the group");
@@ -136,7 +131,7 @@ void note_weakened_promise(const Scenario& s, const NodeGroup& target, const Not
 void note_called_stores(const Scenario& s, const Notes& notes) {
   for (const NodeGroup& group : s.groups) {
     const auto stores_data = [](const NodeGroup* each) {
-      return lists(each->algorithm->operations, Operation::write) &&
+      return std::ranges::contains(each->algorithm->operations, Operation::write) &&
              !each->traits().independent_nodes;
     };
     if (!is_called(s, group) || std::ranges::none_of(s.serving_groups(group), stores_data))
@@ -320,9 +315,8 @@ void note_workload(const Scenario& s, const Notes& scenario_notes) {
 bool zones_are_selected(const Scenario& s) {
   bool selected = false;
   const auto look = [&](const Selector& selector) {
-    for (const Selector::Part& part : selector.parts) {
-      for (const ZoneSpec& zone : s.network.zones) selected = selected || zone.zone == part.group;
-    }
+    for (const Selector::Part& part : selector.parts)
+      selected |= std::ranges::contains(s.network.zones, part.group, &ZoneSpec::zone);
   };
   for (const LinkSpec& link : s.network.links) {
     look(link.from);
@@ -344,20 +338,18 @@ void note_zones(const Scenario& s, const Notes& notes) {
       (network.links.empty() && std::holds_alternative<FullMesh>(network.topology)
            ? ""
            : ", unless a link has its own");
-  std::vector<std::vector<std::string>> pairs;
-  for (const ZoneLatency& entry : network.zone_latency) {
-    const auto [a, b] = std::minmax(entry.zones[0], entry.zones[1]);
-    pairs.push_back({a, b});
-  }
+  std::set<std::pair<std::string, std::string>> pairs;
+  for (const ZoneLatency& entry : network.zone_latency)
+    pairs.insert(std::minmax(entry.zones[0], entry.zones[1]));
   std::vector<std::string> missing;
-  std::vector<bool> is_placed(s.server_count() + s.client_count() + 1);
+  std::vector<bool> is_placed(s.node_count() + 1);
   const std::vector<Group> groups = s.node_groups();
   for (std::size_t i = 0; i < network.zones.size(); ++i) {
     for (const NodeId node : named_nodes(network.zones[i].nodes, groups))
       is_placed[node.value] = true;
     for (std::size_t j = 0; j < i; ++j) {
       const auto [a, b] = std::minmax(network.zones[i].zone, network.zones[j].zone);
-      if (!lists(pairs, std::vector{a, b}))
+      if (!pairs.contains({a, b}))
         missing.push_back("between " + in_quotes(a) + " and " + in_quotes(b));
     }
   }
@@ -366,9 +358,7 @@ void note_zones(const Scenario& s, const Notes& notes) {
               "has no entry " + first_few(missing) + instead);
   std::vector<std::string> outside;
   for (std::uint32_t node = 1; node < is_placed.size(); ++node) {
-    if (is_placed[node]) continue;
-    outside.push_back(node <= s.server_count() ? to_text(NodeId{node})
-                                               : "c" + std::to_string(node - s.server_count()));
+    if (!is_placed[node]) outside.push_back(node_id_text({node}, s.server_count()));
   }
   if (!outside.empty())
     notes.add("nodes_without_zone", "zones", "has no zone for " + first_few(outside) + instead);
@@ -469,7 +459,7 @@ std::string MessageSpec::why_idle(const Scenario& s) const {
   };
   for (const NodeGroup& group : s.groups) add(*group.algorithm);
   if (s.detector.algorithm != nullptr) add(*s.detector.algorithm);
-  if (lists(known, message) || !s.all_have(Ability::declared_types)) return {};
+  if (std::ranges::contains(known, message) || !s.all_have(Ability::declared_types)) return {};
   const std::string_view meant = closest(message, known);
   return "no node sends a message " + in_quotes(message) +
          (meant.empty() ? "" : "; did you mean " + in_quotes(meant) + "?");
@@ -508,9 +498,11 @@ std::vector<Note> notes_with_more_faults(const Scenario& scenario,
   const std::vector<Note> before = fault_dependent_notes(scenario);
   const std::vector<Note> after = fault_dependent_notes(with_more);
   std::vector<Note> all = notes_of(scenario);
-  std::erase_if(all, [&](const Note& each) { return lists(before, each) && !lists(after, each); });
+  std::erase_if(all, [&](const Note& each) {
+    return std::ranges::contains(before, each) && !std::ranges::contains(after, each);
+  });
   for (const Note& each : after) {
-    if (!lists(before, each)) all.push_back(each);
+    if (!std::ranges::contains(before, each)) all.push_back(each);
   }
   return all;
 }

@@ -16,18 +16,19 @@ namespace {
 
 constexpr Wide milli_ns = Wide{1'000} * 1'000'000'000;
 
+Wide milli_rate(const Rate& rate) {
+  return milli_ns * rate.count / static_cast<std::uint64_t>(rate.per.ns);
+}
+
 // Requests of all clients, in thousandths per second; 0 where that depends on the answers.
 Wide mean_rate(const Arrivals& arrivals) {
-  const auto milli = [](const Rate& rate) {
-    return milli_ns * rate.count / static_cast<std::uint64_t>(rate.per.ns);
-  };
-  if (const auto* poisson = std::get_if<Poisson>(&arrivals)) return milli(poisson->rate);
-  if (const auto* periodic = std::get_if<Periodic>(&arrivals)) return milli(periodic->rate);
+  if (const auto* poisson = std::get_if<Poisson>(&arrivals)) return milli_rate(poisson->rate);
+  if (const auto* periodic = std::get_if<Periodic>(&arrivals)) return milli_rate(periodic->rate);
   if (const auto* bursts = std::get_if<Bursts>(&arrivals)) {
     const auto on = static_cast<std::uint64_t>(mean_of(bursts->on).ns);
     const auto off = static_cast<std::uint64_t>(mean_of(bursts->off).ns);
     if (on + off == 0) return 0;
-    return (milli(bursts->rate) * on + milli(bursts->base_rate) * off) / (on + off);
+    return (milli_rate(bursts->rate) * on + milli_rate(bursts->base_rate) * off) / (on + off);
   }
   return 0;
 }
@@ -55,76 +56,6 @@ std::string per_second(Wide milli) {
   return fixed_point(static_cast<std::int64_t>(std::min<Wide>((milli + 50) / 100, 1'000'000'000)),
                      1);
 }
-
-}  // namespace
-
-Duration mean_gap(const Workload& workload) {
-  const Wide rate = workload.script ? 0 : mean_rate(workload.arrivals) * workload.fan_out;
-  return {rate == 0 ? 1'000'000 : static_cast<std::int64_t>(milli_ns / rate)};
-}
-
-std::string apply_load(Scenario& scenario) {
-  if (!scenario.workload || !scenario.workload->load) return {};
-  Workload& workload = *scenario.workload;
-  const Ratio load = *workload.load;
-  const std::string instead = "; give workload.arrivals a rate instead, such as \"50/s\"";
-  if (workload.script) return "workload.load cannot be combined with a script";
-  if (load.is_zero()) return "workload.load is 0; leave the workload out instead";
-  if (workload.jobs) {
-    return "workload.load cannot be combined with " + std::string(workload.jobs.name()) +
-           ", where the capacity depends on the jobs" + instead;
-  }
-  if (has_tiers(scenario)) {
-    return "workload.load cannot be combined with calls, where only `ballast curve` can tell the "
-           "capacity" +
-           instead;
-  }
-  const Wide capacity = total_capacity(scenario);
-  if (capacity == 0) {
-    return "workload.load is a share of what endpoints can serve, and the scenario has none" +
-           instead;
-  }
-  if (workload.operations.work == 0) {
-    return "workload.load counts jobs (operation work), and the clients ask for none" + instead;
-  }
-  // Requests in billionths per second.
-  const Wide wanted = capacity * 1'000'000 / (Wide{workload.operations.work} * workload.fan_out) *
-                      workload.operations.total() * load.numerator / load.denominator;
-  const Wide mean = mean_rate(workload.arrivals);
-  const bool has_usual_rate =
-      std::visit([&]<class ArrivalProcess>(
-                     const ArrivalProcess&) { return mean == mean_rate(ArrivalProcess{}); },
-                 workload.arrivals);
-  // The two rates of bursts still give their proportion.
-  if (!has_usual_rate && !std::holds_alternative<Bursts>(workload.arrivals)) {
-    scenario.notes.push_back(
-        {"no_effect", "the rate of workload.arrivals has no effect: workload.load replaces it",
-         "workload.arrivals"});
-  }
-  const auto set = [](Rate& rate, Wide billionths) {
-    constexpr Duration billion_seconds{std::int64_t{1'000'000'000} * 1'000'000'000};
-    rate = Rate{static_cast<std::uint64_t>(std::min<Wide>(billionths, ~std::uint64_t{0})),
-                billion_seconds}
-               .reduced();
-  };
-  if (auto* poisson = std::get_if<Poisson>(&workload.arrivals)) {
-    set(poisson->rate, wanted);
-  } else if (auto* periodic = std::get_if<Periodic>(&workload.arrivals)) {
-    set(periodic->rate, wanted);
-  } else if (auto* bursts = std::get_if<Bursts>(&workload.arrivals); bursts && mean > 0) {
-    for (Rate* rate : {&bursts->rate, &bursts->base_rate}) {
-      const Wide milli = milli_ns * rate->count / static_cast<std::uint64_t>(rate->per.ns);
-      set(*rate, wanted / mean * milli + wanted % mean * milli / mean);
-    }
-  } else {
-    return "workload.load sets the rate of poisson, periodic and bursts; these arrivals "
-           "have no mean rate to set";
-  }
-  workload.load.reset();
-  return {};
-}
-
-namespace {
 
 struct OfferedLoad {
   Wide offered = 0;  // jobs, in thousandths per second
@@ -174,6 +105,72 @@ OfferedLoad offered_load(const Scenario& scenario) {
 }
 
 }  // namespace
+
+Duration mean_gap(const Workload& workload) {
+  const Wide rate = workload.script ? 0 : mean_rate(workload.arrivals) * workload.fan_out;
+  return {rate == 0 ? 1'000'000 : static_cast<std::int64_t>(milli_ns / rate)};
+}
+
+std::string apply_load(Scenario& scenario) {
+  if (!scenario.workload || !scenario.workload->load) return {};
+  Workload& workload = *scenario.workload;
+  const Ratio load = *workload.load;
+  const std::string instead = "; give workload.arrivals a rate instead, such as \"50/s\"";
+  if (workload.script) return "workload.load cannot be combined with a script";
+  if (load.is_zero()) return "workload.load is 0; leave the workload out instead";
+  if (workload.jobs) {
+    return "workload.load cannot be combined with " + std::string(workload.jobs.name()) +
+           ", where the capacity depends on the jobs" + instead;
+  }
+  if (has_tiers(scenario)) {
+    return "workload.load cannot be combined with calls, where only `ballast curve` can tell the "
+           "capacity" +
+           instead;
+  }
+  const Wide capacity = total_capacity(scenario);
+  if (capacity == 0) {
+    return "workload.load is a share of what endpoints can serve, and the scenario has none" +
+           instead;
+  }
+  if (workload.operations.work == 0) {
+    return "workload.load counts jobs (operation work), and the clients ask for none" + instead;
+  }
+  // Requests in billionths per second.
+  const Wide wanted = capacity * 1'000'000 / (Wide{workload.operations.work} * workload.fan_out) *
+                      workload.operations.total() * load.numerator / load.denominator;
+  const Wide mean = mean_rate(workload.arrivals);
+  const auto usual_rate = []<class ArrivalProcess>(const ArrivalProcess&) {
+    return mean_rate(ArrivalProcess{});
+  };
+  const bool has_usual_rate = mean == std::visit(usual_rate, workload.arrivals);
+  // The two rates of bursts still give their proportion.
+  if (!has_usual_rate && !std::holds_alternative<Bursts>(workload.arrivals)) {
+    scenario.notes.push_back(
+        {"no_effect", "the rate of workload.arrivals has no effect: workload.load replaces it",
+         "workload.arrivals"});
+  }
+  const auto set = [](Rate& rate, Wide billionths) {
+    constexpr Duration billion_seconds{std::int64_t{1'000'000'000} * 1'000'000'000};
+    rate = Rate{static_cast<std::uint64_t>(std::min<Wide>(billionths, ~std::uint64_t{0})),
+                billion_seconds}
+               .reduced();
+  };
+  if (auto* poisson = std::get_if<Poisson>(&workload.arrivals)) {
+    set(poisson->rate, wanted);
+  } else if (auto* periodic = std::get_if<Periodic>(&workload.arrivals)) {
+    set(periodic->rate, wanted);
+  } else if (auto* bursts = std::get_if<Bursts>(&workload.arrivals); bursts && mean > 0) {
+    for (Rate* rate : {&bursts->rate, &bursts->base_rate}) {
+      const Wide milli = milli_rate(*rate);
+      set(*rate, wanted / mean * milli + wanted % mean * milli / mean);
+    }
+  } else {
+    return "workload.load sets the rate of poisson, periodic and bursts; these arrivals "
+           "have no mean rate to set";
+  }
+  workload.load.reset();
+  return {};
+}
 
 std::string load_of(const Scenario& scenario) {
   const OfferedLoad jobs = offered_load(scenario);

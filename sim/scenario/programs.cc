@@ -64,15 +64,13 @@ std::vector<Value*> groups_in(Value& scenario) {
 
 bool names_program(const Value& scenario) {
   const Value* nodes = scenario.find("nodes");
-  return nodes != nullptr &&
-         std::any_of(nodes->children.begin(), nodes->children.end(), has_program);
+  return nodes != nullptr && std::ranges::any_of(nodes->children, has_program);
 }
 
 void replace_program(Value& scenario, const std::string& command, Problems& problems) {
   const std::vector<Value*> groups = groups_in(scenario);
   if (command.empty() || groups.empty()) return;
-  const auto first =
-      std::find_if(groups.begin(), groups.end(), [](Value* g) { return has_program(*g); });
+  const auto first = std::ranges::find_if(groups, [](Value* g) { return has_program(*g); });
   Value& group = first == groups.end() ? *groups.front() : **first;
   if (first == groups.end()) {
     std::erase_if(group.children, [](const Value& member) {

@@ -6,9 +6,11 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "sim/base/csv.h"
+#include "sim/base/escape.h"
 #include "sim/base/parse.h"
 #include "sim/base/parts.h"
 #include "sim/base/text.h"
@@ -57,16 +59,13 @@ class TextNumbers {
 
 // A scenario is JSON, so a text that is not UTF-8 is written as nginx logs it: \xE9.
 std::string as_utf8(const std::string& text) {
-  const auto is_ascii = [](char c) { return static_cast<unsigned char>(c) < 0x80; };
-  Problems ignored;
-  if (std::all_of(text.begin(), text.end(), is_ascii) || parse_json(to_json(text), "", ignored))
-    return text;
+  if (utf8(text) == text) return text;
   constexpr std::string_view digits = "0123456789ABCDEF";
   std::string escaped;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
     escaped +=
-        is_ascii(c) ? std::string{c} : std::string{'\\', 'x', digits[byte / 16], digits[byte % 16]};
+        byte < 0x80 ? std::string{c} : std::string{'\\', 'x', digits[byte / 16], digits[byte % 16]};
   }
   return escaped;
 }
@@ -93,10 +92,9 @@ class RequestReader {
     const std::size_t errors = file_.problems().count();
     if (!read_csv(needed)) read_log(needed);
     if (keys_.size() > Workload::max_keys) {
-      file_.problems().add(ErrorCode::too_large, whole_,
-                           "more than " + with_commas(Workload::max_keys) +
-                               " different keys, which is the limit; leave the column out, "
-                               "or for a log set the replay's key to \"none\"");
+      refuse(ErrorCode::too_large, "more than " + with_commas(Workload::max_keys) +
+                                       " different keys, which is the limit; leave the column out, "
+                                       "or for a log set the replay's key to \"none\"");
     }
     if (file_.problems().count() != errors) return {};
     spread_within_seconds();
@@ -115,7 +113,12 @@ class RequestReader {
     bool has_fraction;
     bool is_whole_request;
     bool is_post;
+    bool has_service() const { return service >= 0; }
   };
+
+  void refuse(ErrorCode code, std::string sentence) {
+    file_.problems().add(code, whole_, std::move(sentence));
+  }
 
   void add(const LoggedRequest& each, std::string_view key) {
     if (keys_.size() > Workload::max_keys) return;
@@ -140,8 +143,8 @@ class RequestReader {
       columns.push_back(known == headings.end() ? std::string_view() : *known);
     }
     const auto has = [&](std::string_view name) {
-      return std::any_of(columns.begin(), columns.end(),
-                         [&](std::string_view c) { return !c.empty() && c.starts_with(name); });
+      return std::ranges::any_of(
+          columns, [&](std::string_view c) { return !c.empty() && c.starts_with(name); });
     };
     if (!has("") || parser_->read(file_.line())) return false;
     if (const std::string name(needed); !has(name)) {
@@ -214,9 +217,8 @@ class RequestReader {
     for (std::string& name : names) name = as_utf8(name);
     const std::string named = one_of(std::vector<std::string_view>(names.begin(), names.end()));
     if (rows_.empty()) {
-      file_.problems().add(ErrorCode::no_data, whole_,
-                           "no line names " + in_quotes(options_.servers.front()) +
-                               " or another of the replay's servers, but " + named);
+      refuse(ErrorCode::no_data, "no line names " + in_quotes(options_.servers.front()) +
+                                     " or another of the replay's servers, but " + named);
     } else if (rows_.size() < lines) {
       file_.note("log_other_servers_left_out",
                  "left out " + with_commas(lines - rows_.size()) + " of the " + with_commas(lines) +
@@ -239,8 +241,7 @@ class RequestReader {
     bool has_units = true;
     Position first_bad;
     if (file_.line().starts_with("\x1F\x8B"))
-      return file_.problems().add(ErrorCode::syntax, whole_,
-                                  "the file is compressed; unpack it with gunzip");
+      return refuse(ErrorCode::syntax, "the file is compressed; unpack it with gunzip");
     do {
       if (const std::optional<LoggedRequest> each = parser_->read(file_.line())) {
         ++good;
@@ -268,13 +269,13 @@ class RequestReader {
       file_.note("log_lines_skipped", "skipped " + share + " of ",
                  " as no requests; the first is line " + std::to_string(first_bad.line));
     if (own == good)
-      return file_.problems().add(ErrorCode::no_data, whole_,
-                                  "the proxy has answered every request itself");
+      return refuse(ErrorCode::no_data, "the proxy has answered every request itself");
     if (!account_for_servers(good - own)) return;
     // Where the log has the servers' times, a request without one was answered by the proxy.
-    if (any_row([](const Row& row) { return row.service >= 0 && !row.is_whole_request; })) {
+    if (std::ranges::any_of(
+            rows_, [](const Row& row) { return row.has_service() && !row.is_whole_request; })) {
       own += std::erase_if(rows_, [](const Row& row) {
-        return row.is_whole_request && row.service >= 0 && row.server == TextNumbers::none;
+        return row.is_whole_request && row.has_service() && row.server == TextNumbers::none;
       });
       for (Row& row : rows_) {
         if (row.is_whole_request) row.service = -1;
@@ -294,11 +295,10 @@ class RequestReader {
   }
 
   void account_for_service_times(std::string_view needed) {
-    if (!any_row([](const Row& row) { return row.service >= 0; })) {
+    if (!std::ranges::any_of(rows_, &Row::has_service)) {
       const std::string advice(log_format_advice);
       if (needed == "service")
-        return file_.problems().add(ErrorCode::missing_response_times, whole_,
-                                    "the log has no response times" + advice);
+        return refuse(ErrorCode::missing_response_times, "the log has no response times" + advice);
       file_.note("log_without_response_times", "",
                  " has no response times, so requests arrive when they ended" + advice);
     } else if (!options_.workers) {
@@ -308,25 +308,17 @@ class RequestReader {
     }
   }
 
-  template <class Test>
-  bool any_row(Test test) const {
-    return std::any_of(rows_.begin(), rows_.end(), test);
-  }
-
   // Stamps in whole seconds would make a burst of each second.
   void spread_within_seconds() {
-    if (any_row([](const Row& row) { return row.has_fraction; })) return;
+    if (std::ranges::any_of(rows_, &Row::has_fraction)) return;
     is_coarse_ = true;
-    std::stable_sort(rows_.begin(), rows_.end(),
-                     [](const Row& a, const Row& b) { return a.stamp < b.stamp; });
+    std::ranges::stable_sort(rows_, {}, &Row::stamp);
     for (auto first = rows_.begin(); first != rows_.end();) {
       const auto end = std::find_if(first, rows_.end(),
                                     [&](const Row& row) { return row.stamp != first->stamp; });
       for (auto row = first; row != end; ++row) {
-        row->stamp =
-            saturating_add(Time{row->stamp},
-                           Duration{(row - first) * std::int64_t{1'000'000'000} / (end - first)})
-                .ns;
+        const Duration offset{(row - first) * std::int64_t{1'000'000'000} / (end - first)};
+        row->stamp = saturating_add(Time{row->stamp}, offset).ns;
       }
       first = end;
     }
@@ -337,25 +329,20 @@ class RequestReader {
   // A server takes requests in the order of their arrival, each when the first worker is free.
   void take_waiting_out(std::uint32_t workers) {
     if (is_coarse_) {
-      return file_.problems().add(
-          ErrorCode::wrong_value, whole_,
-          "workers needs times finer than seconds" + std::string(log_format_advice));
+      return refuse(ErrorCode::wrong_value,
+                    "workers needs times finer than seconds" + std::string(log_format_advice));
     }
     if (servers_.size() == 0)
       file_.note("log_workers_pooled", "",
                  " names no servers (a column server, or nginx's $upstream_addr), so workers "
                  "counts those of all servers together");
     const auto begin_of = [](const Row& row) { return row.stamp + row.forwarded; };
-    const auto end_of = [&](const Row& row) {
-      return saturating_add(Time{begin_of(row)}, Duration{row.service}).ns;
-    };
     std::vector<Row*> served;
     for (Row& row : rows_) {
-      if (row.service >= 0) served.push_back(&row);
+      if (row.has_service()) served.push_back(&row);
     }
-    std::stable_sort(served.begin(), served.end(), [&](const Row* a, const Row* b) {
-      if (a->server != b->server) return a->server < b->server;
-      return begin_of(*a) != begin_of(*b) ? begin_of(*a) < begin_of(*b) : a->service < b->service;
+    std::ranges::stable_sort(served, {}, [&](const Row* row) {
+      return std::tuple(row->server, begin_of(*row), row->service);
     });
     std::multiset<std::int64_t> busy_until;
     std::size_t early = 0;
@@ -367,7 +354,7 @@ class RequestReader {
         start = std::max(start, *busy_until.begin());
         busy_until.erase(busy_until.begin());
       }
-      const std::int64_t end = end_of(row);
+      const std::int64_t end = saturating_add(Time{begin_of(row)}, Duration{row.service}).ns;
       early += end < start;
       busy_until.insert(std::max(end, start));
       row.service = std::max<std::int64_t>(end - start, 0);
@@ -395,17 +382,15 @@ class RequestReader {
       ReplayedRequest& each = all.emplace_back();
       out.posts += row.is_post;
       each.at = {row.stamp + row.arrival};
-      if (row.service >= 0) each.service = Duration{row.service};
+      if (row.has_service()) each.service = Duration{row.service};
       if (row.key != TextNumbers::none)
         each.key = out.key_names.empty() ? numbers[row.key] : row.key;
     }
-    std::stable_sort(all.begin(), all.end(),
-                     [](const auto& a, const auto& b) { return a.at.ns < b.at.ns; });
+    std::ranges::stable_sort(all, {}, &ReplayedRequest::at);
     if (!all.empty() && all.back().at > latest_relative_time) {
       const Duration first = all.front().at;
       if (first <= latest_relative_time) {
-        file_.problems().add(ErrorCode::conflict, whole_,
-                             "some times count from 1970 and others do not");
+        refuse(ErrorCode::conflict, "some times count from 1970 and others do not");
         return {};
       }
       for (ReplayedRequest& each : all) each.at = each.at - first;
@@ -480,7 +465,7 @@ void RecordingLines::skip_column(std::string_view name) {
 
 void RecordingLines::note(NoteCode code, const std::string& before, const std::string& after) {
   const Note added(code, before + name_ + after);
-  if (std::find(notes_.begin(), notes_.end(), added) == notes_.end()) notes_.push_back(added);
+  if (!std::ranges::contains(notes_, added)) notes_.push_back(added);
 }
 
 RecordedFile read_requests(RecordingLines& file, const Replay& options, std::string_view needed) {

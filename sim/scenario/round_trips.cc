@@ -7,7 +7,7 @@
 
 #include "sim/base/csv.h"
 #include "sim/base/embedded.h"
-#include "sim/base/read.h"
+#include "sim/base/parse.h"
 #include "sim/base/text.h"
 
 namespace ballast {
@@ -90,12 +90,9 @@ std::optional<RoundTrips> read_pings(const std::vector<CsvRow>& rows, Problems& 
 }  // namespace
 
 std::optional<Duration> parse_delay(std::string_view text) {
-  const Value cell{Value::Kind::string, false, with_unit(text)};
-  Problems ignored;
-  Reader reader(ignored, "delay");
-  Duration delay;
+  const std::optional<Duration> delay = parse_duration(with_unit(text)).value;
   constexpr Duration day{std::int64_t{86'400} * 1'000'000'000};
-  if (!read(cell, delay, reader) || delay < Duration{} || delay > day) return std::nullopt;
+  if (!delay || *delay < Duration{} || *delay > day) return std::nullopt;
   return delay;
 }
 
@@ -131,11 +128,11 @@ std::optional<RoundTrips> read_round_trips(std::string_view text, const std::str
   for (std::size_t i = 1; i < header.cells.size(); ++i)
     add_name(header, i, matrix.places, problems);
   std::vector<std::string> senders;
-  for (auto row = rows.begin() + 1; row != rows.end(); ++row) {
-    if (!row->has_cells(header.cells.size(), problems)) continue;
-    add_name(*row, 0, senders, problems);
+  for (const CsvRow& row : std::span(rows).subspan(1)) {
+    if (!row.has_cells(header.cells.size(), problems)) continue;
+    add_name(row, 0, senders, problems);
     for (std::size_t i = 1; i < header.cells.size(); ++i) {
-      if (const std::optional<Duration> time = round_trip_in(*row, i, problems))
+      if (const std::optional<Duration> time = round_trip_in(row, i, problems))
         matrix.times[{senders.back(), matrix.places[i - 1]}] = *time;
     }
   }

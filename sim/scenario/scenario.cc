@@ -7,6 +7,45 @@
 #include "sim/load/dialect.h"
 
 namespace ballast {
+namespace {
+
+// Returns the workload's target, or null. The default target is the first group.
+const NodeGroup* target_of(const Scenario& s) {
+  if (!s.workload || s.groups.empty()) return nullptr;
+  return s.workload->target.empty() ? &s.groups.front() : s.find_group(s.workload->target);
+}
+
+bool is_asked(const Scenario& s, const NodeGroup& group) {
+  const NodeGroup* target = target_of(s);
+  return s.client_count() > 0 && target != nullptr && target->name == group.name;
+}
+
+// By group.
+std::vector<bool> who_gets_workload(const Scenario& s) {
+  std::vector<bool> gets(s.groups.size());
+  const NodeGroup* target = target_of(s);
+  if (target == nullptr) return gets;
+  for (std::size_t i = 0; i < gets.size(); ++i) gets[i] = target->has_member(s.groups[i]);
+  for (const NodeGroup* group : s.reached_from(*target))
+    gets[static_cast<std::size_t>(group - s.groups.data())] = true;
+  return gets;
+}
+
+// Returns `asked`, and the members of each group on the way that `passes_on` its requests.
+std::vector<const NodeGroup*> follow_members(const Scenario& s, const NodeGroup& asked,
+                                             bool (*passes_on)(const NodeGroup&)) {
+  std::vector<const NodeGroup*> reached{&asked};
+  for (std::size_t i = 0; i < reached.size(); ++i) {
+    if (!passes_on(*reached[i])) continue;
+    for (const NodeGroup& group : s.groups) {
+      if (reached[i]->has_member(group) && !std::ranges::contains(reached, &group))
+        reached.push_back(&group);
+    }
+  }
+  return reached;
+}
+
+}  // namespace
 
 Scenario::Scenario() = default;
 Scenario::Scenario(const Scenario&) = default;
@@ -41,16 +80,6 @@ std::any Scenario::default_config(const NodeGroup& group) const {
        std::max(group.count, 1U) - 1});
   return config;
 }
-
-namespace {
-
-bool is_asked(const Scenario& scenario, const NodeGroup& group) {
-  if (scenario.client_count() == 0) return false;
-  const std::string& target = scenario.workload->target;
-  return group.name == (target.empty() ? scenario.groups.front().name : target);
-}
-
-}  // namespace
 
 const ClientDialect* Scenario::dialect() const {
   for (const NodeGroup& group : groups) {
@@ -151,25 +180,6 @@ std::vector<Group> Scenario::node_groups() const {
   return all;
 }
 
-namespace {
-
-// By group.
-std::vector<bool> who_gets_workload(const Scenario& s) {
-  std::vector<bool> gets(s.groups.size());
-  if (!s.workload) return gets;
-  for (const NodeGroup& target : s.groups) {
-    // The default target is the first group.
-    if (!s.workload->target.empty() && target.name != s.workload->target) continue;
-    for (std::size_t i = 0; i < gets.size(); ++i) gets[i] = target.has_member(s.groups[i]);
-    for (const NodeGroup* group : s.reached_from(target))
-      gets[static_cast<std::size_t>(group - s.groups.data())] = true;
-    break;
-  }
-  return gets;
-}
-
-}  // namespace
-
 const NodeGroup* Scenario::find_group(std::string_view group_name) const {
   const auto found = std::ranges::find(groups, group_name, &NodeGroup::name);
   return found == groups.end() ? nullptr : &*found;
@@ -191,17 +201,7 @@ bool Scenario::gets_workload(const NodeGroup& group) const {
 }
 
 std::vector<const NodeGroup*> Scenario::reached_from(const NodeGroup& asked) const {
-  std::vector<const NodeGroup*> reached{&asked};
-  for (std::size_t i = 0; i < reached.size(); ++i) {
-    if (!reached[i]->forwards()) continue;
-    for (const NodeGroup& group : groups) {
-      if (reached[i]->has_member(group) &&
-          std::count(reached.begin(), reached.end(), &group) == 0) {
-        reached.push_back(&group);
-      }
-    }
-  }
-  return reached;
+  return follow_members(*this, asked, [](const NodeGroup& group) { return group.forwards(); });
 }
 
 std::vector<const NodeGroup*> Scenario::serving_groups(const NodeGroup& asked) const {
@@ -216,8 +216,7 @@ const NodeGroup* Scenario::repeater(const NodeGroup& asked, const NodeGroup& ser
     const auto repeats = [&](const NodeVariant& each) {
       return sender->traits(each.config).repeats_requests;
     };
-    if (!sender->traits().repeats_requests &&
-        std::none_of(sender->variants.begin(), sender->variants.end(), repeats))
+    if (!sender->traits().repeats_requests && std::ranges::none_of(sender->variants, repeats))
       continue;
     if (std::ranges::count(serving_groups(*sender), &server) > 0) return sender;
   }
@@ -277,19 +276,11 @@ const NodeGroup& Scenario::scope_of(const Selector::Part& role) const {
 
 bool Scenario::is_one_store(const NodeGroup& asked) const {
   // The members of a group that splits the keys are parts of one store, which that group names.
-  std::vector<const NodeGroup*> reached{&asked};
-  std::vector<const NodeGroup*> stores;
-  for (std::size_t i = 0; i < reached.size(); ++i) {
-    const Traits traits = reached[i]->traits();
-    if (traits.forwarding == Forwarding::none || traits.splits_keys) {
-      stores.push_back(reached[i]);
-      continue;
-    }
-    for (const NodeGroup& group : groups) {
-      if (reached[i]->has_member(group) && std::ranges::count(reached, &group) == 0)
-        reached.push_back(&group);
-    }
-  }
+  const auto spreads = [](const NodeGroup& group) {
+    return group.forwards() && !group.traits().splits_keys;
+  };
+  std::vector<const NodeGroup*> stores = follow_members(*this, asked, spreads);
+  std::erase_if(stores, [&](const NodeGroup* group) { return spreads(*group); });
   return std::ranges::all_of(stores, [&](const NodeGroup* group) {
     const NodeGroup& first = *stores.front();
     return group == &first || (first.has_member(*group) && !first.forwards());
@@ -301,15 +292,14 @@ bool NodeGroup::states_leader() const {
 }
 
 bool NodeGroup::has_member(const NodeGroup& other) const {
-  return std::count(members.begin(), members.end(), other.name) > 0;
+  return std::ranges::contains(members, other.name);
 }
 
 const std::any& NodeGroup::config_of(NodeId node) const {
   const std::any* best = &config;
   for (const NodeVariant& variant : variants) {
-    for (const Selector::Part& part : variant.nodes.parts) {
-      if (part.node == node) best = &variant.config;
-    }
+    if (std::ranges::contains(variant.nodes.parts, node, &Selector::Part::node))
+      best = &variant.config;
   }
   return *best;
 }

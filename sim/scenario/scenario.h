@@ -2,6 +2,7 @@
 // strictly; written back whole, with every default in place, so that a run can be repeated from it.
 #pragma once
 
+#include <algorithm>
 #include <any>
 #include <cstdint>
 #include <optional>
@@ -203,10 +204,8 @@ struct NetworkSpec {
             "Overrides for the random fates of single messages.")};
   // Whether any link may have this transport.
   bool uses(Transport kind) const {
-    for (const LinkSpec& link : links) {
-      if (link.transport == kind) return true;
-    }
-    return transport.value_or(Transport::datagram) == kind;
+    return transport.value_or(Transport::datagram) == kind ||
+           std::ranges::contains(links, kind, &LinkSpec::transport);
   }
 };
 

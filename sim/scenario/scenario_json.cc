@@ -22,7 +22,7 @@ bool is_property(const Value& expect, std::string_view name, Reader& r) {
   names.push_back(Invariant::property);
   names.push_back(Linearizable::weaker);
   for (const std::string_view property : programs().properties()) names.push_back(property);
-  if (std::find(names.begin(), names.end(), name) != names.end()) return true;
+  if (std::ranges::contains(names, name)) return true;
   const Reader::Level member = r.enter("property");
   const Value* property = expect.find("property");
   return r.unknown(property != nullptr ? property->at : expect.at, name, names);
@@ -148,9 +148,19 @@ struct ScenarioFormat::DetectorCodec {
   }
 };
 
+// Gives the scenario the settings of a preset.
 struct ScenarioFormat::HardwareCodec {
   static bool read(const Value& v, Scenario& s, KeyContext& in) {
-    return read_hardware(v, s, in.r);
+    const std::vector<std::string_view> names = hardware_names();
+    std::size_t index = 0;
+    if (!read_word(v, index, in.r, names)) return false;
+    const Hardware hardware = hardware_named(names[index]);
+    s.hardware = names[index];
+    s.cpu = hardware.cpu;
+    s.nic = hardware.nic;
+    s.disk = hardware.disk;
+    s.network.latency = hardware.latency;
+    return true;
   }
   static FieldInfo describe() { return {.type = TypeInfo::word(hardware_names())}; }
 };

@@ -37,10 +37,8 @@ V* child_at(V* parent, std::string_view step) {
     std::from_chars(step.data(), step.data() + step.size(), index);
     return index < children.size() ? &children[index] : nullptr;
   }
-  for (V& member : children) {
-    if (member.key == step) return &member;
-  }
-  return nullptr;
+  const auto member = std::ranges::find(children, step, &Value::key);
+  return member == children.end() ? nullptr : &*member;
 }
 
 const Value* value_at(const Value& root, const std::vector<std::string_view>& steps) {
@@ -151,17 +149,15 @@ std::optional<std::string> ScenarioEditor::full_path(const std::string& name, Po
   if (!resolved) resolved = with_defaults(original_);
   std::vector<std::string> all;
   list_paths(resolved ? *resolved : tree_, "", all);
-  std::vector<std::string> found;
-  for (const std::string& path : all) {
-    if (path.ends_with("." + name)) found.push_back(path);
-  }
+  std::vector<std::string> found = all;
+  std::erase_if(found, [&](const std::string& path) { return !path.ends_with("." + name); });
   if (found.size() == 1) return found.front();
   if (found.size() > 1) {
-    std::string text = "several settings have this name; expected one of ";
-    for (std::size_t i = 0; i < std::min(found.size(), max_listed_paths); ++i) {
-      text += (i == 0 ? "" : ", ") + found[i];
-    }
-    problems.add(ErrorCode::ambiguous, at, found.size() > max_listed_paths ? text + ", ..." : text);
+    const std::string_view more = found.size() > max_listed_paths ? ", ..." : "";
+    found.resize(std::min(found.size(), max_listed_paths));
+    problems.add(
+        ErrorCode::ambiguous, at,
+        formatted("several settings have this name; expected one of {}{}", joined(found), more));
   } else if (resolved) {
     problems.add(ErrorCode::unknown_key, at,
                  "the scenario has no such setting; a new one needs its full path, such as "
@@ -204,8 +200,7 @@ std::optional<std::string> ScenarioEditor::set(std::string_view assignment, std:
   const std::string name(assignment.substr(0, assignment.find('=')));
   const std::string_view rest = assignment.substr(name.size());
   const bool is_full =
-      std::count(top_level_keys.begin(), top_level_keys.end(), first_step(name)) > 0 ||
-      is_comment_key(name);
+      std::ranges::contains(top_level_keys, first_step(name)) || is_comment_key(name);
   std::optional<std::string> path = name;
   // set_value() reports an assignment without a name or without "=".
   if (!is_full && !name.empty() && !rest.empty()) {

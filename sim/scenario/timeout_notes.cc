@@ -182,25 +182,20 @@ class TimeoutJudge {
  private:
   void judge(const std::string& prefix, const TimeoutOption& timeout, const NodeGroup& group,
              const Peers& peers) {
-    Duration needed;
-    if (timeout.path.empty()) {
-      needed = slow_.round_trips(group, peers).max;
-      if (timeout.awaits_stragglers) needed = needed - fast_.round_trips(group, peers).min;
-      needed = needed * timeout.round_trips;
-    } else {
-      needed = along(timeout.path, peers, timeout.awaits_stragglers);
+    const std::string setting = prefix + std::string(timeout.option);
+    if (!timeout.path.empty()) {
+      const Duration needed = along(timeout.path, peers, timeout.awaits_stragglers);
+      return note(setting, timeout.shortest_wait, timeout.sent_after + needed, timeout.path);
     }
-    const Duration sending =
-        timeout.path.empty() ? value_broadcast_time(scenario_, group) : Duration{};
+    Duration trip = slow_.round_trips(group, peers).max;
+    if (timeout.awaits_stragglers) trip = trip - fast_.round_trips(group, peers).min;
+    const Duration sending = value_broadcast_time(scenario_, group);
     const std::string cause =
         sending > Duration{}
             ? formatted("; sending one value to all peers takes {}", rounded(sending))
             : "";
-    const MessagePath path = timeout.path.empty()
-                                 ? MessagePath{peers.own().nodes, awaited_servers(group, peers)}
-                                 : timeout.path;
-    note(prefix + std::string(timeout.option), timeout.shortest_wait,
-         timeout.sent_after + needed + sending, path, cause);
+    note(setting, timeout.shortest_wait, timeout.sent_after + trip * timeout.round_trips + sending,
+         MessagePath{peers.own().nodes, awaited_servers(group, peers)}, cause);
   }
 
   // Estimates the 99th percentile of a path's delay, or its excess over that of a fast message. The
