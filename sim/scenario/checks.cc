@@ -109,12 +109,10 @@ void CheckSpec::drop_later_phases() {
   std::erase_if(events, is_eventually);
 }
 
-bool CheckSpec::excepts(std::string_view name) const {
-  return std::find(except.begin(), except.end(), name) != except.end();
-}
+bool CheckSpec::excepts(std::string_view name) const { return std::ranges::contains(except, name); }
 
 bool CheckSpec::has(std::string_view name) const {
-  return !excepts(name) && (!safety || std::ranges::find(*safety, name) != safety->end());
+  return !excepts(name) && (!safety || std::ranges::contains(*safety, name));
 }
 
 bool CheckSpec::selects_safety_checks() const {
@@ -181,7 +179,7 @@ std::vector<std::string_view> check_names() {
   std::vector<std::string_view> names;
   for (const CheckInfo& info : checks()) names.push_back(info.name);
   CheckSpec::run_checks.each([&](const FieldSpec& each) { names.push_back(each.name); });
-  names.insert(names.end(), event_check_names.begin(), event_check_names.end());
+  names.append_range(event_check_names);
   return names;
 }
 

@@ -111,7 +111,8 @@ class CrossValidator : Validator {
       }
       if (group.members.empty()) group.members.push_back(group.name);
       for (const std::string& member : group.members) {
-        check_group_name(formatted("nodes.{}.members names", group.name), member, group.at);
+        if (member != group.name)
+          check_group_name("nodes." + group.name + ".members names", member, group.at);
       }
     }
   }
@@ -393,8 +394,7 @@ class CrossValidator : Validator {
         continue;
       }
       if (!part.node && is_node_word(part.group)) {
-        const auto number = static_cast<std::uint32_t>(
-            std::min<unsigned long>(std::stoul("0" + part.group.substr(1, 8)), 99'999'999));
+        const auto number = static_cast<std::uint32_t>(std::stoul(part.group.substr(1, 8)));
         if (number == 0 || number > scenario_.client_count()) {
           object(ErrorCode::unknown_name, part.at,
                  "there is no client " + in_quotes(part.group) + "; the scenario has " +
@@ -416,10 +416,9 @@ class CrossValidator : Validator {
         for (const ZoneSpec& zone : scenario_.network.zones) words.push_back(zone.zone);
         for (const std::string_view role : enumerators(Role{})) words.push_back(role);
         object(ErrorCode::unknown_name, part.at,
-               in_quotes(part.group) +
-                   " is neither a group of nodes, nor a zone, nor a role; expected the number of a "
-                   "node, or " +
-                   one_of(words),
+               formatted("{} is neither a group of nodes, nor a zone, nor a role; expected the "
+                         "number of a node, or {}",
+                         in_quotes(part.group), one_of(words)),
                closest(part.group, words));
       } else if (!roles_allowed) {
         object(ErrorCode::wrong_value, part.at,

@@ -93,16 +93,14 @@ class Embedder {
     put_in_place(*name, packed_value(file.requests));
     const Position at = name->at;
     // These options have done their work.
-    if (later.empty() && name != body) {
+    if (later.empty()) {
       std::erase_if(body->children, [](const Value& each) {
         return each.key == "key" || each.key == "servers" || each.key == "formats" ||
                each.key == "workers";
       });
     }
     if (file.key_names.empty()) return;
-    Value names{Value::Kind::array};
-    names.key = "key_names";
-    names.at = names.key_at = at;
+    Value names{.kind = Value::Kind::array, .at = at, .key = "key_names", .key_at = at};
     for (std::string& each : file.key_names)
       names.children.push_back({Value::Kind::string, false, std::move(each)});
     std::erase_if(workload->children, [&](const Value& old) { return old.key == names.key; });
@@ -162,7 +160,7 @@ class Embedder {
         if (a == b && delay.value_or(Duration{}) == Duration{}) continue;
         if (delay) {
           add_to_list(*network, "zone_latency",
-                      ZoneLatency{{*a, *b}, Distribution::constant(*delay), {}});
+                      ZoneLatency{{*a, *b}, Distribution::constant(*delay)});
         } else {
           problems_.add(ErrorCode::missing_key, named.at,
                         in_quotes(named.text) + " has no round trip between " + in_quotes(*a) +

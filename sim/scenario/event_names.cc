@@ -18,9 +18,8 @@ std::vector<std::string_view> registered_fact_names() {
 
 std::vector<std::string_view> declared_event_names(const Scenario& scenario) {
   std::vector<std::string_view> names;
-  for (const NodeGroup& group : scenario.groups)
-    std::ranges::copy(group.algorithm->events, std::back_inserter(names));
-  std::ranges::copy(registered_fact_names(), std::back_inserter(names));
+  for (const NodeGroup& group : scenario.groups) names.append_range(group.algorithm->events);
+  names.append_range(registered_fact_names());
   return names;
 }
 
@@ -49,8 +48,7 @@ std::vector<EventUse> event_uses_in(const Scenario& scenario) {
 // Returns a declared user event that no check reads, if `name` looks like a typing error for it.
 std::string_view misspelt_event(const Scenario& scenario, std::string_view name) {
   std::vector<std::string_view> unread;
-  for (const NodeGroup& group : scenario.groups)
-    std::ranges::copy(group.algorithm->events, std::back_inserter(unread));
+  for (const NodeGroup& group : scenario.groups) unread.append_range(group.algorithm->events);
   for (const EventCheck& check : scenario.check.events) {
     for (const std::string_view each : events_of(check)) std::erase(unread, each);
   }

@@ -4,7 +4,6 @@
 #include <array>
 #include <map>
 #include <optional>
-#include <span>
 
 #include "sim/base/escape.h"
 #include "sim/base/format_place.h"

@@ -42,13 +42,13 @@ class Cursor {
   void skip_blanks() {
     while (offset_ < text_.size()) {
       const std::string_view rest = text_.substr(offset_);
-      if (rest.substr(0, 2) == "//") {
+      if (rest.starts_with("//")) {
         advance_to(text_.find_first_of("\r\n", offset_));
-      } else if (rest.substr(0, 2) == "/*") {
+      } else if (rest.starts_with("/*")) {
         const std::size_t end = text_.find("*/", offset_ + 2);
         if (end == std::string_view::npos) return;  // the parser will refuse it here
         advance_to(end + 2);
-      } else if (std::string_view(" \t\r\n").find(rest[0]) != std::string_view::npos) {
+      } else if (std::string_view(" \t\r\n").contains(rest[0])) {
         advance_to(offset_ + 1);
       } else {
         return;

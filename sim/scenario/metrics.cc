@@ -37,8 +37,7 @@ std::vector<Metric> instances_of(const ServiceMetric& metric, const Scenario& sc
 // Returns null for a metric of the requests or of a meter.
 const ServiceMetric* description_of(std::string_view figure, const Scenario& scenario) {
   for (const ServiceMetric& each : service_metrics()) {
-    const std::vector<Metric> instances = instances_of(each, scenario);
-    if (index_of(instances, figure) < instances.size()) return &each;
+    if (std::ranges::contains(instances_of(each, scenario), figure, &Metric::name)) return &each;
   }
   return nullptr;
 }

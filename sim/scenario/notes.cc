@@ -15,7 +15,6 @@
 #include "sim/scenario/mentions.h"
 #include "sim/scenario/offered_load.h"
 #include "sim/scenario/peer_views.h"
-#include "sim/scenario/programs.h"
 #include "sim/scenario/stores.h"
 #include "sim/scenario/tiers.h"
 #include "sim/scenario/timeout_notes.h"
@@ -230,8 +229,8 @@ struct RecordedRequests {
 };
 
 std::optional<Note> unplayed_requests(const Scenario& s) {
-  const RecordedRequests recording =
-      s.workload ? RecordedRequests::of(*s.workload) : RecordedRequests{};
+  if (!s.workload) return std::nullopt;
+  const RecordedRequests recording = RecordedRequests::of(*s.workload);
   const std::size_t played = recording.played_by(Time{} + s.length());
   if (played == recording.size) return std::nullopt;
   const bool is_stopped = played == recording.played_by(Time::max());
@@ -403,7 +402,7 @@ std::vector<std::string> isolated_zones(const RouterGraph& graph, const NetworkS
   for (std::vector open{network.zones.front().zone}; !open.empty();) {
     const auto reached = neighbours.extract(open.back());
     open.pop_back();
-    if (reached) open.insert(open.end(), reached.mapped().begin(), reached.mapped().end());
+    if (reached) open.append_range(reached.mapped());
   }
   std::vector<std::string> isolated;
   for (const ZoneSpec& zone : network.zones) {
@@ -454,11 +453,8 @@ std::string ZoneLatency::why_idle(const Scenario& s) const {
 std::string MessageSpec::why_idle(const Scenario& s) const {
   std::vector<std::string_view> known{Request::name, Answer::name, ReplyBegun::name,
                                       ConnectionError::name};
-  const auto add = [&](const AlgorithmInfo& algorithm) {
-    known.insert(known.end(), algorithm.messages.begin(), algorithm.messages.end());
-  };
-  for (const NodeGroup& group : s.groups) add(*group.algorithm);
-  if (s.detector.algorithm != nullptr) add(*s.detector.algorithm);
+  for (const NodeGroup& group : s.groups) known.append_range(group.algorithm->messages);
+  if (s.detector.algorithm != nullptr) known.append_range(s.detector.algorithm->messages);
   if (std::ranges::contains(known, message) || !s.all_have(Ability::declared_types)) return {};
   const std::string_view meant = closest(message, known);
   return "no node sends a message " + in_quotes(message) +
@@ -484,10 +480,10 @@ void find_notes(Scenario& scenario) {
 std::vector<Note> notes_of(const Scenario& scenario) {
   std::vector<Note> all = scenario.notes;
   for (const std::string& each : scenario.caveats) all.push_back({"caveat", visible(each)});
-  if (std::optional<Note> unplayed = unplayed_requests(scenario))
-    all.push_back(std::move(*unplayed));
-  if (std::optional<Note> overload = overload_warning(scenario))
-    all.push_back(std::move(*overload));
+  for (const std::optional<Note>& each :
+       {unplayed_requests(scenario), overload_warning(scenario)}) {
+    if (each) all.push_back(*each);
+  }
   return all;
 }
 

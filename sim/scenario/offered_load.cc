@@ -1,7 +1,6 @@
 #include "sim/scenario/offered_load.h"
 
 #include <algorithm>
-#include <any>
 #include <cstdint>
 #include <map>
 #include <variant>

@@ -5,7 +5,6 @@
 
 #include "sim/base/parts.h"
 #include "sim/fault/workload_driver.h"
-#include "sim/scenario/json.h"
 
 namespace ballast {
 namespace {

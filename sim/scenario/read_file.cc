@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "sim/base/escape.h"
+#include "sim/base/sentence.h"
 
 namespace ballast {
 namespace {
@@ -110,13 +111,10 @@ FileText read_file(const std::string& path, std::size_t max_bytes) {
     out.text.append(part.data(), got);
   }
   if (std::ferror(file.get()) != 0) return failure_of(path, errno);
-  if (out.text.size() > max_bytes) {
-    return {
-        FileStatus::too_large,
-        {},
-        visible(path) + ": the file is larger than " + std::to_string(max_bytes >> 20) + " MiB"};
-  }
-  return out;
+  if (out.text.size() <= max_bytes) return out;
+  const std::string why =
+      formatted("{}: the file is larger than {} MiB", visible(path), max_bytes >> 20);
+  return {FileStatus::too_large, {}, why};
 }
 
 std::string link_error(const std::string& path) {

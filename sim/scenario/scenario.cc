@@ -343,8 +343,7 @@ std::vector<NodeId> named_nodes(const Selector& selector, const std::vector<Grou
   for (const Selector::Part& part : selector.parts) {
     if (part.node) nodes.push_back(part.node);
     for (const Group& group : groups) {
-      if (!part.node && group.name == part.group)
-        nodes.insert(nodes.end(), group.nodes.begin(), group.nodes.end());
+      if (!part.node && group.name == part.group) nodes.append_range(group.nodes);
     }
   }
   return nodes;

@@ -18,10 +18,8 @@ namespace {
 // A run can violate a check, an assertion of the algorithm, or the property of a dialect.
 bool is_property(const Value& expect, std::string_view name, Reader& r) {
   std::vector<std::string_view> names = check_names();
-  names.push_back(assertion_property);
-  names.push_back(Invariant::property);
-  names.push_back(Linearizable::weaker);
-  for (const std::string_view property : programs().properties()) names.push_back(property);
+  names.insert(names.end(), {assertion_property, Invariant::property, Linearizable::weaker});
+  names.append_range(programs().properties());
   if (std::ranges::contains(names, name)) return true;
   const Reader::Level member = r.enter("property");
   const Value* property = expect.find("property");
@@ -50,8 +48,7 @@ std::vector<Operation> nameable_custom_operations(const Value& workload, const S
   bool has_unknown_group = false;
   for (const NodeGroup& group : s.groups) {
     has_unknown_group |= group.algorithm == nullptr || is_unstarted(group);
-    if (group.algorithm != nullptr)
-      std::ranges::copy(group.algorithm->operations, std::back_inserter(all));
+    if (group.algorithm != nullptr) all.append_range(group.algorithm->operations);
   }
   if (const Value* mix = workload.find("operations"); mix != nullptr && has_unknown_group) {
     Problems ignored;
@@ -98,7 +95,7 @@ struct ScenarioFormat::NodesCodec {
   }
   static FieldInfo describe() {
     TypeInfo group = type_info<NodeGroup>();
-    for (FieldInfo& each : programs().fields()) group.fields.push_back(std::move(each));
+    group.fields.append_range(programs().fields());
     return {.type = TypeInfo::map_of(std::move(group))};
   }
 };

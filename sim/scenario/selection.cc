@@ -87,8 +87,7 @@ NodeSet nodes_named(const Tag& tag, const Scenario& scenario) {
   const std::vector<std::string> names = tag.alternatives();
   std::vector<NodeId> nodes;
   for (const Group& group : scenario.named_groups()) {
-    if (std::ranges::count(names, group.name) > 0)
-      nodes.insert(nodes.end(), group.nodes.begin(), group.nodes.end());
+    if (std::ranges::contains(names, group.name)) nodes.append_range(group.nodes);
   }
   for (std::uint32_t i = 1; i <= scenario.client_count(); ++i) {
     if (std::ranges::count(names, formatted("c{}", i)) > 0)

@@ -23,8 +23,7 @@ std::vector<NodeId> node_range(std::uint32_t first, std::uint32_t count) {
 std::vector<NodeId> awaited_servers(const NodeGroup& group, const Peers& peers) {
   if (group.forwards() || !group.connects()) return peers.members();
   std::vector<NodeId> all;
-  for (const PeerGroup& each : peers.groups)
-    all.insert(all.end(), each.nodes.begin(), each.nodes.end());
+  for (const PeerGroup& each : peers.groups) all.append_range(each.nodes);
   return all;
 }
 

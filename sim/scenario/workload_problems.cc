@@ -72,14 +72,12 @@ class WorkloadValidator : Validator {
 
   void check_operations(const NodeGroup& group) {
     if (workload_.script) {
-      for (const ScriptedOperation& each : *workload_.script) {
+      for (const ScriptedOperation& each : *workload_.script)
         check_served("workload.script", each.command().operation, group);
-      }
-      return;
+    } else if (!is_unstarted(group)) {
+      for (const Operation each : operations_of(workload_))
+        check_served("workload.operations", each, group);
     }
-    if (is_unstarted(group)) return;
-    for (const Operation each : operations_of(workload_))
-      check_served("workload.operations", each, group);
   }
 
   // Checks that the group serves the operation, and that the linearizability model supports it.
