@@ -116,8 +116,8 @@ bool CheckSpec::has(std::string_view name) const {
 }
 
 bool CheckSpec::selects_safety_checks() const {
-  return safety && std::any_of(checks().begin(), checks().end(), [&](const CheckInfo& info) {
-           return !excepts(info.name) && std::count(safety->begin(), safety->end(), info.name) == 0;
+  return safety && std::ranges::any_of(checks(), [&](const CheckInfo& info) {
+           return !excepts(info.name) && !std::ranges::contains(*safety, info.name);
          });
 }
 

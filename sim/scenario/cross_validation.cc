@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <utility>
+#include <variant>
 
 #include "sim/base/similar_names.h"
 #include "sim/base/sort.h"
@@ -17,6 +18,14 @@ namespace ballast {
 namespace {
 
 constexpr std::size_t max_edges = 50'000;
+
+// Some topologies allow fewer nodes, because finding their routes takes quadratic time; see Routes.
+std::uint32_t max_nodes_in(const TopologySpec& topology) {
+  const bool has_few_hubs = std::holds_alternative<FullMesh>(topology) ||
+                            std::holds_alternative<StarGraph>(topology) ||
+                            std::holds_alternative<RouterGraph>(topology);
+  return has_few_hubs ? max_nodes : 2'000;
+}
 
 class CrossValidator : Validator {
  public:
@@ -414,7 +423,7 @@ class CrossValidator : Validator {
         std::vector<std::string_view> words = group_names();
         words.emplace_back("client");
         for (const ZoneSpec& zone : scenario_.network.zones) words.push_back(zone.zone);
-        for (const std::string_view role : enumerators(Role{})) words.push_back(role);
+        words.append_range(enumerators(Role{}));
         object(ErrorCode::unknown_name, part.at,
                formatted("{} is neither a group of nodes, nor a zone, nor a role; expected the "
                          "number of a node, or {}",

@@ -2,21 +2,10 @@
 // defaults that depend on other parts.
 #pragma once
 
-#include <cstdint>
-#include <variant>
-
 #include "sim/base/read.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
-
-// Some topologies allow fewer nodes, because finding their routes takes quadratic time; see Routes.
-inline std::uint32_t max_nodes_in(const TopologySpec& topology) {
-  const bool has_few_hubs = std::holds_alternative<FullMesh>(topology) ||
-                            std::holds_alternative<StarGraph>(topology) ||
-                            std::holds_alternative<RouterGraph>(topology);
-  return has_few_hubs ? max_nodes : 2'000;
-}
 
 // The positions of the scenario's sections, for error messages.
 struct Places {

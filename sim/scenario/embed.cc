@@ -38,8 +38,7 @@ void put_in_place(Value& v, Value content) {
 // object. Null if the body names no file.
 Value* file_name_in(Value* body, std::string_view first) {
   if (body != nullptr && body->is(Value::Kind::string)) {
-    Value object{Value::Kind::object};
-    object.children.push_back(*body);
+    Value object{.kind = Value::Kind::object, .children = {*body}};
     object.children[0].key = first;
     put_in_place(*body, std::move(object));
   }
@@ -50,10 +49,10 @@ Value* file_name_in(Value* body, std::string_view first) {
 // Appends to a list of the object, which it creates if need be.
 template <class Element>
 void add_to_list(Value& object, const std::string& key, const Element& element) {
-  if (member(&object, key) == nullptr)
+  if (object.find(key) == nullptr)
     object.children.push_back(
         {.kind = Value::Kind::array, .at = object.at, .key = key, .key_at = object.at});
-  Value* list = member(&object, key);
+  Value* list = object.find(key);
   if (!list->is(Value::Kind::array)) return;
   move_to(list->children.emplace_back(json_tree(element)), object.at);
 }

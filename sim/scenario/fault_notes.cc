@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "sim/base/sentence.h"
-#include "sim/base/text.h"
 #include "sim/load/dialect.h"
 #include "sim/scenario/notes.h"
 #include "sim/scenario/tiers.h"

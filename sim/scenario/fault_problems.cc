@@ -18,9 +18,9 @@ class FaultValidator : Validator {
 
   bool check(bool has_valid_names) {
     if (fault_.at > Time{} + scenario_.duration) {
-      wrong(ErrorCode::conflict, "a fault begins at " + to_text(fault_.at - Time{}) +
-                                     ", after the end of the run at " +
-                                     to_text(scenario_.duration));
+      wrong(ErrorCode::conflict,
+            formatted("a fault begins at {}, after the end of the run at {}",
+                      to_text(fault_.at - Time{}), to_text(scenario_.duration)));
     }
     check_trigger();
     if (has_valid_names) check_action();
@@ -141,17 +141,16 @@ class FaultValidator : Validator {
     if (named.parts.empty() && rolling.wait_until == RestartGate::caught_up &&
         !scenario_.any_has(Ability::visible_log))
       return refuse_catch_up("the scenario");
-    const std::vector<NodeId> targets = candidates_of(named);
-    std::uint32_t first = 1;
+    std::vector<NodeId> targets = candidates_of(named);
+    std::uint32_t last = 0;
     const auto check_group = [&](std::string_view name, std::uint32_t count, bool may_show_log,
                                  bool may_have_leader) {
-      const bool is_hit = std::ranges::any_of(
-          targets, [&](NodeId node) { return node.value >= first && node.value < first + count; });
-      first += count;
-      if (is_hit && rolling.wait_until == RestartGate::caught_up && !may_show_log)
+      last += count;
+      if (std::erase_if(targets, [&](NodeId node) { return node.value <= last; }) == 0) return;
+      if (rolling.wait_until == RestartGate::caught_up && !may_show_log)
         refuse_catch_up(in_quotes(name));
       // A sweep draws orders for any group, and marks its faults as optional.
-      if (is_hit && rolling.asks_for_leader() && !may_have_leader && !fault_.optional) {
+      if (rolling.asks_for_leader() && !may_have_leader && !fault_.optional) {
         wrong(ErrorCode::conflict, "rolling_restart: " + in_quotes(name) +
                                        " has no leader; use the order ascending or descending");
       }

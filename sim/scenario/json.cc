@@ -346,15 +346,16 @@ Value* child_of(Value& parent, std::string_view name, Position at, Problems& pro
     problems.add(ErrorCode::syntax, at, "no empty name in a path");
     return nullptr;
   }
+  const auto append = [&](std::string_view key) {
+    return &parent.children.emplace_back(
+        Value{.kind = Value::Kind::object, .at = at, .key = std::string(key), .key_at = at});
+  };
   // A missing list has just been created as an empty object.
   const bool begins_list = name == "+" || (name == "0" && parent.key == "faults");
   if (begins_list && parent.is(Value::Kind::object) && parent.children.empty())
     parent.kind = Value::Kind::array;
   if (parent.is(Value::Kind::array)) {
-    if (name == "+" || name == std::to_string(parent.children.size())) {
-      move_to(parent.children.emplace_back(Value{Value::Kind::object}), at);
-      return &parent.children.back();
-    }
+    if (name == "+" || name == std::to_string(parent.children.size())) return append("");
     std::size_t index = 0;
     const auto end = std::from_chars(name.data(), name.data() + name.size(), index);
     if (end.ec == std::errc() && end.ptr == name.data() + name.size() &&
@@ -371,9 +372,8 @@ Value* child_of(Value& parent, std::string_view name, Position at, Problems& pro
                  "no member " + in_quotes(name) + " in " + to_text(parent));
     return nullptr;
   }
-  if (Value* child = parent.find(name)) return child;
-  return &parent.children.emplace_back(
-      Value{.kind = Value::Kind::object, .at = at, .key = std::string(name), .key_at = at});
+  Value* child = parent.find(name);
+  return child != nullptr ? child : append(name);
 }
 
 }  // namespace

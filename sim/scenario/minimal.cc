@@ -76,9 +76,9 @@ TypeInfo format_of(const Scenario& s) {
     find_field(find_field(type, "workload")->type, "retry_after")->is_required = true;
   if (s.workload && needs_for_metrics(s, MetricNeeds::final_reads))
     find_field(find_field(type, "workload")->type, "final_reads")->is_required = true;
+  TypeInfo& nodes = find_field(type, "nodes")->type;
   for (const NodeGroup& group : s.groups)
-    find_field(type, "nodes")
-        ->type.fields.push_back(FieldInfo::required(group.name, format_of(group, s), ""));
+    nodes.fields.push_back(FieldInfo::required(group.name, format_of(group, s), ""));
   return type;
 }
 

@@ -341,11 +341,7 @@ void note_zones(const Scenario& s, const Notes& notes) {
   for (const ZoneLatency& entry : network.zone_latency)
     pairs.insert(std::minmax(entry.zones[0], entry.zones[1]));
   std::vector<std::string> missing;
-  std::vector<bool> is_placed(s.node_count() + 1);
-  const std::vector<Group> groups = s.node_groups();
   for (std::size_t i = 0; i < network.zones.size(); ++i) {
-    for (const NodeId node : named_nodes(network.zones[i].nodes, groups))
-      is_placed[node.value] = true;
     for (std::size_t j = 0; j < i; ++j) {
       const auto [a, b] = std::minmax(network.zones[i].zone, network.zones[j].zone);
       if (!pairs.contains({a, b}))
@@ -356,8 +352,11 @@ void note_zones(const Scenario& s, const Notes& notes) {
     notes.add("zone_latency_missing", "zone_latency",
               "has no entry " + first_few(missing) + instead);
   std::vector<std::string> outside;
-  for (std::uint32_t node = 1; node < is_placed.size(); ++node) {
-    if (!is_placed[node]) outside.push_back(node_id_text({node}, s.server_count()));
+  const NodeNames names = s.node_names();
+  for (const Group& group : s.node_groups()) {
+    for (std::size_t i = 0; i < group.nodes.size(); ++i) {
+      if (group.zones[i] == 0) outside.push_back(names.id(group.nodes[i]));
+    }
   }
   if (!outside.empty())
     notes.add("nodes_without_zone", "zones", "has no zone for " + first_few(outside) + instead);
@@ -480,10 +479,8 @@ void find_notes(Scenario& scenario) {
 std::vector<Note> notes_of(const Scenario& scenario) {
   std::vector<Note> all = scenario.notes;
   for (const std::string& each : scenario.caveats) all.push_back({"caveat", visible(each)});
-  for (const std::optional<Note>& each :
-       {unplayed_requests(scenario), overload_warning(scenario)}) {
-    if (each) all.push_back(*each);
-  }
+  if (const std::optional<Note> unplayed = unplayed_requests(scenario)) all.push_back(*unplayed);
+  if (const std::optional<Note> overload = overload_warning(scenario)) all.push_back(*overload);
   return all;
 }
 

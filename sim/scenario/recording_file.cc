@@ -114,6 +114,7 @@ class RequestReader {
     bool is_whole_request;
     bool is_post;
     bool has_service() const { return service >= 0; }
+    bool has_time_of_server() const { return has_service() && !is_whole_request; }
   };
 
   void refuse(ErrorCode code, std::string sentence) {
@@ -272,8 +273,7 @@ class RequestReader {
       return refuse(ErrorCode::no_data, "the proxy has answered every request itself");
     if (!account_for_servers(good - own)) return;
     // Where the log has the servers' times, a request without one was answered by the proxy.
-    if (std::ranges::any_of(
-            rows_, [](const Row& row) { return row.has_service() && !row.is_whole_request; })) {
+    if (std::ranges::any_of(rows_, &Row::has_time_of_server)) {
       own += std::erase_if(rows_, [](const Row& row) {
         return row.is_whole_request && row.has_service() && row.server == TextNumbers::none;
       });
@@ -295,7 +295,7 @@ class RequestReader {
   }
 
   void account_for_service_times(std::string_view needed) {
-    if (!std::ranges::any_of(rows_, &Row::has_service)) {
+    if (std::ranges::none_of(rows_, &Row::has_service)) {
       const std::string advice(log_format_advice);
       if (needed == "service")
         return refuse(ErrorCode::missing_response_times, "the log has no response times" + advice);

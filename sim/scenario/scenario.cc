@@ -10,20 +10,20 @@ namespace ballast {
 namespace {
 
 // Returns the workload's target, or null. The default target is the first group.
-const NodeGroup* target_of(const Scenario& s) {
+const NodeGroup* asked_group(const Scenario& s) {
   if (!s.workload || s.groups.empty()) return nullptr;
   return s.workload->target.empty() ? &s.groups.front() : s.find_group(s.workload->target);
 }
 
 bool is_asked(const Scenario& s, const NodeGroup& group) {
-  const NodeGroup* target = target_of(s);
+  const NodeGroup* target = asked_group(s);
   return s.client_count() > 0 && target != nullptr && target->name == group.name;
 }
 
 // By group.
 std::vector<bool> who_gets_workload(const Scenario& s) {
   std::vector<bool> gets(s.groups.size());
-  const NodeGroup* target = target_of(s);
+  const NodeGroup* target = asked_group(s);
   if (target == nullptr) return gets;
   for (std::size_t i = 0; i < gets.size(); ++i) gets[i] = target->has_member(s.groups[i]);
   for (const NodeGroup* group : s.reached_from(*target))
@@ -218,15 +218,14 @@ const NodeGroup* Scenario::repeater(const NodeGroup& asked, const NodeGroup& ser
     };
     if (!sender->traits().repeats_requests && std::ranges::none_of(sender->variants, repeats))
       continue;
-    if (std::ranges::count(serving_groups(*sender), &server) > 0) return sender;
+    if (std::ranges::contains(serving_groups(*sender), &server)) return sender;
   }
   return nullptr;
 }
 
 Support Scenario::support_behind(const NodeGroup& asked, Operation operation) const {
-  const std::vector<const NodeGroup*> servers = serving_groups(asked);
   Support all{.linearizable = is_one_store(asked)};
-  for (const NodeGroup* group : servers) {
+  for (const NodeGroup* group : serving_groups(asked)) {
     const Support own = group->support(operation);
     if (!own.served) return own;
     all.linearizable = all.linearizable && own.linearizable &&

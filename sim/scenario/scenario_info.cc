@@ -1,26 +1,19 @@
 // The parts of the scenario format that `ballast list` and `ballast describe` show by themselves.
-#include <algorithm>
-#include <array>
-
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
 
 std::vector<OptionRow> scenario_keys() {
-  const auto is_elsewhere = [faults = fault_infos()](const OptionRow& row) {
-    const auto is_below = [&](const std::string& path) { return row.path.starts_with(path); };
-    for (const TypeInfo& fault : faults) {
-      if (row.path == "faults[]." + fault.name || is_below("faults[]." + fault.name + "."))
-        return true;
-    }
-    // A group's resources have the same keys as those of the scenario.
-    return std::ranges::any_of(
-        std::array{"check[].", "nodes.NAME.cpu.", "nodes.NAME.nic.", "nodes.NAME.disk.",
-                   "nodes.NAME.clock.", "nodes.NAME.variants[].config.", "failure_detector."},
-        is_below);
-  };
   std::vector<OptionRow> rows = option_rows(scenario_info());
-  std::erase_if(rows, is_elsewhere);
+  for (const TypeInfo& fault : fault_infos()) {
+    const std::string below = "faults[]." + fault.name + ".";
+    std::erase_if(rows, [&](const OptionRow& row) { return (row.path + ".").starts_with(below); });
+  }
+  // A group's resources have the same keys as those of the scenario.
+  for (const char* below :
+       {"check[].", "nodes.NAME.cpu.", "nodes.NAME.nic.", "nodes.NAME.disk.", "nodes.NAME.clock.",
+        "nodes.NAME.variants[].config.", "failure_detector."})
+    std::erase_if(rows, [&](const OptionRow& row) { return row.path.starts_with(below); });
   return rows;
 }
 

@@ -7,14 +7,6 @@
 namespace ballast {
 namespace {
 
-// A job has no result that could be wrong. A custom operation stays in the list, because it may
-// change what a read returns. No model knows it, so such a history is not judged by default.
-std::vector<Operation> operations_with_results(const Workload& workload) {
-  std::vector<Operation> asked = operations_of(workload);
-  std::erase(asked, Operation::work);
-  return asked;
-}
-
 std::string promise_of(const NodeGroup& group, const Workload& workload, PeerViews& views) {
   const std::any config = group.algorithm->connected(group.config, views.of(group));
   for (const Operation operation : operations_of(workload)) {
@@ -60,7 +52,11 @@ std::optional<Linearizable> usual_linearizable(const Scenario& scenario) {
   const auto promises = [](const Store& store) { return !store.promise.empty(); };
   if (scenario.check.excepts(Linearizable::name) || std::ranges::none_of(stores, promises))
     return std::nullopt;
-  const auto model = model_that_knows(operations_with_results(*scenario.workload));
+  // A job has no result that could be wrong. A custom operation stays in the list, because it may
+  // change what a read returns. No model knows it, so such a history is not judged by default.
+  std::vector<Operation> asked = operations_of(*scenario.workload);
+  std::erase(asked, Operation::work);
+  const auto model = model_that_knows(asked);
   if (!model) return std::nullopt;
   const bool is_plain = stores.size() == 1 && stores[0].promise == Linearizable::name &&
                         stores[0].repeater == nullptr;

@@ -13,12 +13,6 @@
 namespace ballast {
 namespace {
 
-std::vector<NodeId> node_range(std::uint32_t first, std::uint32_t count) {
-  std::vector<NodeId> nodes(count);
-  for (NodeId& node : nodes) node.value = first++;
-  return nodes;
-}
-
 // A group waits for its members. One that looks up other groups may wait for any server.
 std::vector<NodeId> awaited_servers(const NodeGroup& group, const Peers& peers) {
   if (group.forwards() || !group.connects()) return peers.members();
@@ -116,12 +110,7 @@ class DelayMeter {
 // Compares timeouts with the scenario's delays, and gives each setting at most one note.
 class TimeoutJudge {
  public:
-  TimeoutJudge(const Scenario& scenario, const Notes& notes)
-      : scenario_(scenario),
-        notes_(notes),
-        slow_(scenario, 99),
-        median_(scenario, 50),
-        fast_(scenario, 1) {}
+  TimeoutJudge(const Scenario& scenario, const Notes& notes) : scenario_(scenario), notes_(notes) {}
 
   // A variant gets notes only on the timeouts that it changes.
   void judge_group(const NodeGroup& group, const Peers& peers) {
@@ -150,8 +139,7 @@ class TimeoutJudge {
     group.algorithm = scenario_.detector.algorithm;
     group.config = scenario_.detector.config;
     Peers peers;
-    peers.groups.push_back(
-        {{}, node_range(1, scenario_.server_count()), group.algorithm, &group.config});
+    peers.groups.push_back({{}, servers_.nodes(), group.algorithm, &group.config});
     peers.groups.back().is_member = true;
     for (const TimeoutOption& each : group.algorithm->options(group.config).timeouts(peers))
       judge(formatted("failure_detector.{}.", group.algorithm->name), each, group, peers);
@@ -161,9 +149,8 @@ class TimeoutJudge {
   void judge_clients(const Peers& peers) {
     if (scenario_.client_count() == 0) return;
     const Workload& workload = *scenario_.workload;
-    MessagePath path =
-        request_path(node_range(scenario_.server_count() + 1, scenario_.client_count()),
-                     peers.own().nodes, peers);
+    const NodeSet clients = NodeSet::first(scenario_.node_count()) - servers_;
+    MessagePath path = request_path(clients.nodes(), peers.own().nodes, peers);
     Duration client_delays;
     if (const ClientDialect* dialect = scenario_.dialect(); dialect && dialect->client_latency()) {
       client_delays = *dialect->client_latency() * 2;
@@ -233,9 +220,10 @@ class TimeoutJudge {
 
   const Scenario& scenario_;
   const Notes& notes_;
-  DelayMeter slow_;
-  DelayMeter median_;
-  DelayMeter fast_;
+  const NodeSet servers_ = NodeSet::first(scenario_.server_count());
+  DelayMeter slow_{scenario_, 99};
+  DelayMeter median_{scenario_, 50};
+  DelayMeter fast_{scenario_, 1};
   std::set<std::string> noted_;
 };
 
