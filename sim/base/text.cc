@@ -38,12 +38,12 @@ std::string to_text(Duration d) {
     int decimals;
   };
   // The largest unit in which no more than one decimal is needed reads best; nanoseconds always do.
-  static constexpr std::array<Unit, 4> units{{{"s", 9}, {"ms", 6}, {"us", 3}, {"ns", 0}}};
+  static constexpr std::array<Unit, 4> largest_first{{{"s", 9}, {"ms", 6}, {"us", 3}, {"ns", 0}}};
   const std::string sign = d.ns < 0 ? "-" : "";
   const std::uint64_t ns = magnitude(d.ns);
   if (ns == 0) return "0s";
   std::uint64_t scale = 1'000'000'000;
-  for (const Unit& unit : units) {
+  for (const Unit& unit : largest_first) {
     if (unit.decimals == 0 || (ns >= scale && ns % (scale / 10) == 0)) {
       return sign + decimal(ns, unit.decimals, 0) + std::string(unit.name);
     }
