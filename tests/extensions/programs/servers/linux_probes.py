@@ -673,6 +673,39 @@ def probe_kinds_of_descriptors():
               stat.S_IFMT(os.fstat(descriptor).st_mode), events(descriptor))
 
 
+def probe_attributes():
+    """Looks at more files than the host remembers, while two processes change them."""
+    draw = random.Random(1)
+    files = [os.open(str(number), os.O_RDWR | os.O_CREAT, 0o600) for number in range(70)]
+    old = 10**18
+
+    def store(file):
+        os.pwrite(file, b"a", 0)
+        with mmap.mmap(file, 1) as memory:
+            os.utime(file, ns=(old, old))
+            os.fstat(file)
+            memory[0] = ord("b")
+            memory.flush()
+
+    changes = [lambda file: os.write(file, b"x"), lambda file: os.write(file, bytes(40_000)),
+               lambda file: os.ftruncate(file, os.fstat(file).st_size // 2 + 2),
+               lambda file: os.utime(file, ns=(old, old)), lambda file: os.fchmod(file, 0o640),
+               lambda file: os.fchmod(file, 0o600), lambda file: list(map(os.fstat, files))]
+    for _ in range(300):
+        file, change = draw.choice(files[:3]), draw.choice(changes)
+        if draw.random() < 0.8:
+            change(file)
+        elif os.fork() == 0:
+            change(file)
+            os._exit(0)
+        else:
+            os.wait()
+        status = os.fstat(file)
+        print(oct(status.st_mode), status.st_size, status.st_mtime_ns == old)
+    store(files[0])
+    print(os.fstat(files[0]).st_mtime_ns == old)
+
+
 def probe_unknown_call():
     print(call("unassigned"))
 

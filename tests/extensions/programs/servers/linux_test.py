@@ -67,6 +67,9 @@ class Probes(ServerCase):
     def test_inotify(self):
         self.compare("inotify", "random_changes_of_files")
 
+    def test_the_attributes_of_files_follow_each_change(self):
+        self.compare("attributes")
+
     def test_kernel_aio(self):
         self.compare("aio")
 
