@@ -16,7 +16,7 @@ jobs:
     outputs:
       steps: ${{ steps.list.outputs.steps }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       # A step with a weight fills its budget. For any other step, the budget is only a limit.
       - id: list
         run: |
@@ -37,13 +37,13 @@ jobs:
       options: --init --privileged
     timeout-minutes: 300
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/compiler-cache
         with:
           name: debian-12
       - run: scripts/nightly --for ${{ matrix.step.budget }} ${{ matrix.step.name }}
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: nightly-${{ matrix.step.name }}
           path: results/nightly

@@ -18,7 +18,7 @@ jobs:
       # Without Git, the checkout is a plain copy, and `sweep --emit github` knows no repository.
       - name: Install Git
         run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: The tag must match the version and the change log
         run: |
           version=$(sed -n 's/^project(ballast VERSION \([^ ]*\) .*/\1/p' CMakeLists.txt)
@@ -52,11 +52,11 @@ jobs:
           mv -- *.tar.gz *.deb SHA256SUMS ../../notes.md ../published
       - name: Write the site
         run: mkdocs build -f scripts/site/mkdocs.yml
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages
           path: build/published
-      - uses: actions/upload-pages-artifact@v3
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: build/site
   publish:
@@ -65,7 +65,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: packages
       - env:
@@ -85,5 +85,5 @@ jobs:
       name: github-pages
       url: ${{ steps.deployed.outputs.page_url }}
     steps:
-      - uses: actions/deploy-pages@v4
+      - uses: actions/deploy-pages@v5
         id: deployed

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,12 @@ class ProgramLog {
   virtual std::string text() const { return {}; }  // empty if no program ran
 };
 
+// What another machine must have to run some programs.
+struct SoftwareNeeds {
+  std::set<std::string> packages;        // of Debian
+  std::set<std::string> other_programs;  // Ballast knows no package for these.
+};
+
 // The kind of node that has the key "program" or "server". The functions of this class are those of
 // a build that cannot run programs; the extension overrides them all.
 class Programs {
@@ -42,8 +49,9 @@ class Programs {
   virtual bool read_known_failures(const Value&, Scenario&, Reader&) const { return true; }
   // Returns the name of the scenario that `ballast new` writes for a product, or an empty string.
   virtual std::string_view starter_for(std::string_view /*product*/) const { return {}; }
-  // Writes those keys. REQUIRES that the group has a program.
+  // Both REQUIRE that the group has a program. The first writes those keys.
   virtual void write(JsonWriter&, const NodeGroup&) const {}
+  virtual void add_needs(const NodeGroup&, SoftwareNeeds&) const {}
 
   // Makes the directory of each program relative to the current directory, for a scenario from
   // `file`. Without this call, it is taken to be so.

@@ -15,7 +15,7 @@ runs:
         echo "CCACHE_MAXSIZE=1G" >>"$GITHUB_ENV"
         scripts/setup --test
         cmake --preset release -DBALLAST_CCACHE=ON
-    - uses: actions/cache@v4
+    - uses: actions/cache@v6
       with:
         path: build/ccache
         key: ccache-${{ inputs.name }}-${{ github.sha }}

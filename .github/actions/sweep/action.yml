@@ -49,7 +49,7 @@ runs:
           -exec sha256sum {} + | LC_ALL=C sort | sha256sum)
         . /etc/os-release
         echo "key=ballast-$ID-$VERSION_ID-$(uname -m)-${digest%% *}" >>"$GITHUB_OUTPUT"
-    - uses: actions/cache/restore@v4
+    - uses: actions/cache/restore@v6
       id: cache
       if: inputs.archive == ''
       with:
@@ -62,7 +62,7 @@ runs:
         (inputs.archive == '' && steps.cache.outputs.cache-hit != 'true')
       shell: bash
       run: '"$GITHUB_ACTION_PATH/toolchain" --check || echo old=true >>"$GITHUB_OUTPUT"'
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       if: steps.tools.outputs.old == 'true'
       with:
         init-shell: none
@@ -79,7 +79,7 @@ runs:
         "$GITHUB_ACTION_PATH/../../../scripts/ballast" --version
         cmake --install "$GITHUB_ACTION_PATH/../../../build/release" --prefix .ballast/installed
     # Saving now keeps the build even if the sweep fails.
-    - uses: actions/cache/save@v4
+    - uses: actions/cache/save@v6
       if: inputs.archive == '' && steps.cache.outputs.cache-hit != 'true'
       with:
         path: .ballast/installed
@@ -123,12 +123,12 @@ runs:
         <error message="The sweep gave no verdict. The log of the job says why."/>
         </testcase></testsuite></testsuites>
         END
-    - uses: actions/upload-artifact@v4
+    - uses: actions/upload-artifact@v7
       if: always() && inputs.arguments != ''
       with:
         name: ${{ inputs.name }}-junit
         path: results/${{ inputs.name }}/junit.xml
-    - uses: actions/upload-artifact@v4
+    - uses: actions/upload-artifact@v7
       if: failure() && inputs.arguments != ''
       with:
         name: ${{ inputs.name }}

@@ -7,7 +7,7 @@ runs:
       run: |
         apt-get update -q
         apt-get install -y -q --no-install-recommends ca-certificates libc6-dev
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         micromamba-binary-path: /usr/local/bin/micromamba
         init-shell: none

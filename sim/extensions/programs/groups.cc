@@ -15,6 +15,7 @@
 #include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/item.h"
 #include "sim/extensions/programs/line.h"
+#include "sim/extensions/programs/needs.h"
 #include "sim/extensions/programs/program_log.h"
 #include "sim/extensions/programs/sdk/output.h"
 #include "sim/extensions/programs/servers/ends.h"
@@ -336,6 +337,7 @@ class ExternalPrograms final : public Programs {
     return server_starter_for(product);
   }
   void write(JsonWriter& w, const NodeGroup& group) const override;
+  void add_needs(const NodeGroup& group, SoftwareNeeds& needs) const override;
   void locate(Value& scenario, const std::string& file, Problems& problems) const override;
   std::string adopt(Value& recorded, const std::string& file,
                     const std::vector<Scenario>& swept) const override;
@@ -513,6 +515,15 @@ void ExternalPrograms::write(JsonWriter& w, const NodeGroup& group) const {
   const external::Settings& settings = *external::settings_of(group.config);
   write_launch(w, settings.program->launch());
   if (settings.check_determinism) w.member("check_determinism", true);
+}
+
+void ExternalPrograms::add_needs(const NodeGroup& group, SoftwareNeeds& needs) const {
+  std::string json;
+  JsonWriter w(json);
+  write(w.begin_object(), group);
+  w.end_object();
+  external::add_needs(external::parsed(json),
+                      external::settings_of(group.config)->program->launch().directory, needs);
 }
 
 std::vector<FieldInfo> ExternalPrograms::fields() const {

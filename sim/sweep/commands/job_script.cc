@@ -98,6 +98,22 @@ std::string steps_to_use_action() {
                   "@action@", action);
 }
 
+std::string steps_to_install_programs(const LoadedPlan& loaded) {
+  SoftwareNeeds needs;
+  for (const CellPlan& cell : loaded.cells) {
+    for (const NodeGroup& group : cell.scenario.groups) {
+      if (group.program) programs().add_needs(group, needs);
+    }
+  }
+  std::string steps;
+  if (!needs.packages.empty())
+    steps = "      - run: apt-get update && apt-get install -y --no-install-recommends " +
+            joined({needs.packages.begin(), needs.packages.end()}, " ") + "\n";
+  for (const std::string& program : needs.other_programs)
+    steps += formatted("      # Install or compile {} here.\n", visible(program));
+  return steps;
+}
+
 }  // namespace
 
 std::string job_script(const SweepCommand& command, const LoadedPlan& loaded) {
@@ -121,6 +137,7 @@ std::string job_script(const SweepCommand& command, const LoadedPlan& loaded) {
       {"@shards@", shards},
       {"@consent@", has_programs ? "BALLAST_ALLOW_PROGRAMS=1 " : ""},
       {"@has_programs@", has_programs ? "true" : "false"},
+      {"@install_programs@\n", steps_to_install_programs(loaded)},
       {"@use_action@\n", steps_to_use_action()},
       {"@program@", shell_quoted(program)},
       {"@program_in_make@", replaced(escaped(program), "#", "\\#")},

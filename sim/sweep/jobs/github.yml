@@ -21,11 +21,11 @@ jobs:
     runs-on: ubuntu-latest
     container: buildpack-deps:bookworm
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
 @use_action@
           simulator: ${{ env.SIMULATOR }}
       - run: cp "$(command -v "$SIMULATOR")" ballast-simulator
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: simulator
           path: ballast-simulator
@@ -38,9 +38,9 @@ jobs:
     runs-on: ubuntu-latest
     container: buildpack-deps:bookworm
     steps:
-      - uses: actions/checkout@v4
-      # If a scenario names a "program" that must be compiled, compile it here and in the merge job.
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+@install_programs@
+      - uses: actions/download-artifact@v8
         with:
           name: simulator
       - name: Sweep seeds that no earlier night has seen
@@ -49,7 +49,7 @@ jobs:
           offset=$(((GITHUB_RUN_NUMBER - 1) * @seed_span@))
           @consent@./ballast-simulator sweep @nightly_arguments@ \
             --shard ${{ matrix.shard }}/@count@ --out .ballast/part
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}  # an unfinished shard may have found failures too
         with:
           name: part-${{ matrix.shard }}
@@ -61,11 +61,11 @@ jobs:
     runs-on: ubuntu-latest
     container: buildpack-deps:bookworm
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
         with:
           name: simulator
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           pattern: part-*
           path: .ballast/parts
@@ -73,7 +73,7 @@ jobs:
         run: |
           chmod +x ballast-simulator
           ./ballast-simulator merge .ballast/parts --out results/nightly
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: sweep

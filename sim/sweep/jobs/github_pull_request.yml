@@ -19,8 +19,8 @@ jobs:
     runs-on: ubuntu-latest
     container: buildpack-deps:bookworm
     steps:
-      - uses: actions/checkout@v4
-      # If a scenario names a "program" that must be compiled, compile it here.
+      - uses: actions/checkout@v7
+@install_programs@
 @use_action@
           simulator: ${{ env.SIMULATOR }}
           allow-programs: @has_programs@

@@ -9,6 +9,7 @@
 #include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/last_words.h"
 #include "sim/extensions/programs/line.h"
+#include "sim/extensions/programs/needs.h"
 #include "sim/extensions/programs/servers/site.h"
 #include "sim/extensions/programs/templates/command_runner.h"
 

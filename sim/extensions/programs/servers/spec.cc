@@ -413,14 +413,6 @@ Launch client_launch(const Launch& server, const ClientSpec& client) {
           .client_of = server.server};
 }
 
-std::string_view package_of(std::string_view name) {
-  for (const std::string_view package :
-       {"haproxy", "nats-server", "nginx", "redis-sentinel", "redis-server"}) {
-    if (name == package) return package;
-  }
-  return name == "etcd" ? "etcd-server" : "";
-}
-
 Hello hello_of_server(const Launch& launch, const ServerSpec& spec) {
   Hello hello;
   hello.name = server_name(launch);

@@ -331,8 +331,6 @@ std::string unstarted(std::string_view version);
 std::vector<std::string> usable_settings(const ServerSpec& spec);
 // The launch of the user's own client.
 Launch client_launch(const Launch& server, const ClientSpec& client);
-// Debian's package of one of the servers that Ballast is tested with; empty for any other.
-std::string_view package_of(std::string_view name);
 // Stands for the answer that a server cannot give. Throws ProgramError.
 Hello hello_of_server(const Launch& launch, const ServerSpec& spec);
 

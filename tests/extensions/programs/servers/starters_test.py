@@ -1,6 +1,7 @@
 """Runs the starter of each real server once. products_test.py has the thorough tests."""
 import json
 import os
+import re
 import shutil
 
 import pytest
@@ -33,3 +34,14 @@ def test_the_printed_command_serves_clients(name):
     summary = json.loads(simulator.call("sh", "-c", made["commands"]["run"] + " --json").stdout)
     assert summary["verdict"] == "held"
     assert summary["operations"]["ok"] > 0
+
+
+def test_a_workflow_installs_the_known_programs_and_names_the_others(folder):
+    (folder / "start.sh").write_text("# Not for nginx.\n[ $1 ] && redis-cli\nexec sleep 99\n")
+    nodes = {"a": {"server": "sh start.sh", "ready": True},
+             "b": {"server": "env A=1 tail -f /dev/null", "ready": True}}
+    (folder / "s.json").write_text(json.dumps({"nodes": nodes}))
+    workflow = simulator.ballast("sweep", "s.json", "--allow-programs", "--seeds", "1..9", "--emit",
+                                 "github").stdout
+    assert re.findall("apt-get install.* --no-install-recommends (.*)", workflow) == ["redis-tools"]
+    assert re.findall("# Install or compile (.*) here", workflow) == ["tail"]
