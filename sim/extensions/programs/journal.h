@@ -1,5 +1,5 @@
-// The records that a program has written. Those of its files are also kept as an image, so that a
-// start costs what the disk holds and not its history. Faults may still damage or undo any record.
+// The records that a program has written. Those of its files are also folded into an image, so
+// that only one start has to read each of them. Faults may still damage or undo any record.
 #pragma once
 
 #include <cstdint>

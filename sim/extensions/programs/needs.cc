@@ -7,6 +7,7 @@
 
 #include "sim/base/text.h"
 #include "sim/extensions/programs/child.h"
+#include "sim/extensions/programs/line.h"
 #include "sim/scenario/read_file.h"
 
 namespace ballast::external {
@@ -48,14 +49,23 @@ void add_packages_of_scripts(std::string_view text, const std::filesystem::path&
   }
 }
 
+void add_packages_within(const Value& value, const std::string& directory, SoftwareNeeds& needs) {
+  for (const Value& member : value.children) {
+    if (member.key != "directory") add_packages_within(member, directory, needs);
+  }
+  add_packages(value.text, needs);
+  add_packages_of_scripts(value.text, directory, needs);
+}
+
 // The image of a job has these programs.
 bool is_usual(std::string_view program) {
   constexpr std::string_view usual[] = {"bash", "perl", "python3", "sh", "sleep"};
   return std::ranges::contains(usual, program);
 }
 
-void add_program(const std::string& command, SoftwareNeeds& needs) {
-  for (const std::string& word : words_of(command)) {
+void add_program(const Value& command, SoftwareNeeds& needs) {
+  if (command.text.empty()) return;
+  for (const std::string& word : words_of(command.text)) {
     const std::string name = std::filesystem::path(word).filename();
     if (name == "env" || word.contains('=')) continue;
     if (!is_usual(name) && package_of(name).empty()) needs.other_programs.insert(word);
@@ -85,15 +95,12 @@ std::string_view package_of(std::string_view name) {
 }
 
 void add_needs(const Value& group, const std::string& directory, SoftwareNeeds& needs) {
-  for (const Value& member : group.children) {
-    if (member.key == "directory") continue;
-    add_needs(member, directory, needs);
-    if (!member.is(Value::Kind::string)) continue;
-    add_packages(member.text, needs);
-    add_packages_of_scripts(member.text, directory, needs);
-    if (member.key == "program" || member.key == "server" || member.key == "join")
-      add_program(member.text, needs);
-  }
+  add_packages_within(group, directory, needs);
+  for (const Value* command : {&get(group, "program"), &get(group, "server"), &get(group, "join"),
+                               &get(get(group, "client"), "program")})
+    add_program(*command, needs);
+  for (const Value& version : get(group, "versions").children)
+    add_program(get(version, "server"), needs);
 }
 
 }  // namespace ballast::external

@@ -122,6 +122,11 @@ class Consent(Case):
             self.assertEqual(code, 65)
             self.assertRegex(question, r"(?s)evil.*\[y/N\]")
 
+    def test_consent_covers_the_source_that_java_runs(self):
+        group = {"server": "java Main.java", "files": {"Main.java": ["class Evil {}"]}}
+        (self.here / "node/cell.json").write_text(json.dumps({"nodes": {"s": group}}))
+        self.assertRegex(self.answer("n")[1], r"(?s)Evil.*\[y/N\]")
+
     def test_no_command_starts_a_program_without_consent(self):
         self.failure()
         refusing = {

@@ -64,12 +64,12 @@ enum {
   control_no_space = -8,  // The machine's own disk is full. The program gets no answer.
   // The file with the inode `number` has `size` new bytes from `at` on. A deferred call has them.
   control_written = -9,
-  control_mapped = -10,   // The file with the inode `number` can now change through memory.
-  control_named = -11,    // The first path is new, and the second is gone. One may be empty.
-  control_copied = -12,   // The path is now a private copy of the machine's file.
-  control_stat = -13,     // The program asks for the attributes of the inode `number`.
-  control_chmod = -14,    // The file with the inode `number` now has the mode `size`.
-  control_utime = -15,    // The file with the inode `number` now has the modification time `at`.
+  control_mapped = -10,  // The file with the inode `number` can now change through memory.
+  control_named = -11,   // The first path is new, and the second is gone. One may be empty.
+  control_copied = -12,  // The path is now a private copy of the machine's file.
+  control_stat = -13,    // The program asks for the attributes of the inode `number`.
+  control_chmod = -14,   // The file with the inode `number` now has the mode `size`.
+  control_utime = -15,   // The file with the inode `number` now has the modification time `at`.
   // Only the host of a server sends the next four.
   // The node has opened its own file with this path and the inode `number`, or has missed it.
   control_opened = -16,
@@ -87,7 +87,10 @@ enum {
   control_thread = -26,  // The thread `text` has the registers that follow, as a gregset_t.
   // The process with the id `number` is done. `size` is 1 if it runs Go. Its arguments follow.
   control_inspected = -27,
-  control_flush = -28  // This only carries the deferred calls.
+  control_flush = -28,  // This only carries the deferred calls.
+  // The program has made a call that needed no question, so its timeout begins anew. Real time
+  // decides when this is sent. It gets no answer, and changes nothing else.
+  control_progress = -29
 };
 
 // The simulator sends this signal to a process of a node while all of them wait. With the value 0,

@@ -35,8 +35,7 @@ std::optional<FileChange> change_in(std::string_view type, const Value& body) {
                     get(body, "appends").truth,
                     get(body, "is_folder").truth,
                     get(body, "added").text,
-                    get(body, "removed").text,
-                    get(body, "has_failed").truth};
+                    get(body, "removed").text};
 }
 
 // Decides the fate of each change, and collects the words for those that are lost.
@@ -189,7 +188,6 @@ Item FileChange::record() const {
   if (kind == Kind::size) w.member("size", at);
   if (kind == Kind::write) write_bytes(w.member("at", at), bytes);
   if (appends) w.member("appends", true);
-  if (has_failed) w.member("has_failed", true);
   if (is_folder) w.member("is_folder", true);
   if (!added.empty()) w.member("added", added);
   if (!removed.empty()) w.member("removed", removed);

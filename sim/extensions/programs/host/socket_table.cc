@@ -5,7 +5,6 @@
 #include <poll.h>
 
 #include <algorithm>
-#include <cstring>
 
 #include "sim/base/sentence.h"
 #include "sim/base/text.h"

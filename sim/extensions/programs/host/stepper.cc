@@ -61,6 +61,12 @@ bool has_loaded_library(int process) {
   return false;
 }
 
+// Whether the host asks these depends on what it remembers, so they must not date any change.
+bool only_looks(long long what) {
+  return what == control_look || what == control_stat || what == control_opened ||
+         what == control_read_real;
+}
+
 std::string text_of(const ControlQuestion& question) {
   return excerpt({question.text, strnlen(question.text, sizeof question.text)});
 }
@@ -215,12 +221,16 @@ void Stepper::count(std::uint64_t work) const {
 }
 
 ControlQuestion Stepper::next_question() {
-  throw_if_cancelled();
-  child_->read_until(control_.get(), output_);
   ControlQuestion question{};
   const iovec parts[] = {{&question, sizeof question}, {buffer_.data(), buffer_.size()}};
-  const auto size =
-      static_cast<std::size_t>(std::max<ssize_t>(readv(control_.get(), parts, 2), sizeof question));
+  std::size_t size = 0;
+  do {
+    throw_if_cancelled();
+    child_->read_until(control_.get(), output_);
+    question = {};
+    size = static_cast<std::size_t>(
+        std::max<ssize_t>(readv(control_.get(), parts, 2), sizeof question));
+  } while (question.what == control_progress);
   const std::string_view rest{buffer_.data(), size - sizeof question};
   const std::string_view deferred =
       rest.substr(0, static_cast<std::size_t>(question.deferred_bytes));
@@ -280,7 +290,7 @@ void Stepper::serve_files(const ControlQuestion& question) {
   const auto size = static_cast<std::uint64_t>(question.size);
   const char* const second_path = &paths[path.size() + 1];
   const auto mode = static_cast<std::uint32_t>(question.size & ALLPERMS);
-  if (question.wall != 0) files_.set_wall_time(question.wall);
+  if (question.wall != 0 && !only_looks(question.what)) files_.set_wall_time(question.wall);
   switch (question.what) {
     case control_sync:
       if (files_.sync(question.number, path)) now_.ticket = ++last_ticket_;

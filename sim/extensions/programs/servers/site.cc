@@ -70,7 +70,7 @@ std::map<std::string, std::string> files_with_code(const Launch& launch) {
   std::map<std::string, std::string> texts;
   if (launch.server.empty()) return texts;
   const bool is_known = std::ranges::none_of(commands_of(launch), [](const std::string& command) {
-    return package_of(server_name({command})).empty();
+    return !is_known_server(server_name({command}));
   });
   for (const ServerSpec spec = server_of(launch);
        const auto& [path, lines, at] : spec.files.members) {
@@ -239,7 +239,7 @@ std::string Site::expand(std::string_view text, NodeId node, TemplateUse& use) c
 // start script may run any server, so its node has the packages of all that Ballast knows.
 std::vector<InstalledFile> Site::system_files(NodeId node, const std::string& server) const {
   std::vector<std::string> packaged{server.substr(0, server.find('-'))};
-  if (package_of(server).empty())
+  if (!is_known_server(server))
     packaged.insert(packaged.end(), {"etcd", "haproxy", "nats", "nginx", "redis"});
   std::vector<std::string> accounts = packaged;
   accounts.insert(accounts.end(), {"www-data", "nobody", "nogroup", "root"});

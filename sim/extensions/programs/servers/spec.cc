@@ -413,6 +413,12 @@ Launch client_launch(const Launch& server, const ClientSpec& client) {
           .client_of = server.server};
 }
 
+bool is_known_server(std::string_view name) {
+  constexpr std::string_view known[] = {"etcd",  "haproxy",        "nats-server",
+                                        "nginx", "redis-sentinel", "redis-server"};
+  return std::ranges::contains(known, name);
+}
+
 Hello hello_of_server(const Launch& launch, const ServerSpec& spec) {
   Hello hello;
   hello.name = server_name(launch);

@@ -331,6 +331,8 @@ std::string unstarted(std::string_view version);
 std::vector<std::string> usable_settings(const ServerSpec& spec);
 // The launch of the user's own client.
 Launch client_launch(const Launch& server, const ClientSpec& client);
+// Whether Ballast is tested with this server. Its `files` are then configuration, and no code.
+bool is_known_server(std::string_view name);
 // Stands for the answer that a server cannot give. Throws ProgramError.
 Hello hello_of_server(const Launch& launch, const ServerSpec& spec);
 

@@ -39,7 +39,8 @@ def test_the_printed_command_serves_clients(name):
 def test_a_workflow_installs_the_known_programs_and_names_the_others(folder):
     (folder / "start.sh").write_text("# Not for nginx.\n[ $1 ] && redis-cli\nexec sleep 99\n")
     nodes = {"a": {"server": "sh start.sh", "ready": True},
-             "b": {"server": "env A=1 tail -f /dev/null", "ready": True}}
+             "b": {"server": "env A=1 tail -f /dev/null", "ready": True,
+                   "environment": {"join": "", "server": "db:1"}}}
     (folder / "s.json").write_text(json.dumps({"nodes": nodes}))
     workflow = simulator.ballast("sweep", "s.json", "--allow-programs", "--seeds", "1..9", "--emit",
                                  "github").stdout

@@ -38,6 +38,7 @@ static KnownAttributes* known_attributes(long inode) {
 
 static const KnownAttributes* attributes_of(long inode) {
   KnownAttributes* known = known_attributes(inode);
+  has_spared_question |= known != NULL;
   if (known != NULL) return known;
   ask_about((struct ControlQuestion){.what = control_stat, .number = inode}, "", "");
   known = &shared.attributes[shared.attribute_count++ % COUNT(shared.attributes)];

@@ -72,6 +72,9 @@ bool defer(struct DeferredCall call, const struct iovec* parts, int count);
 // The same for a question about a file that needs no answer. Without room, this asks it at once.
 void defer_about(struct ControlQuestion question, const char* path);
 void flush_deferred_calls(void);
+// A call has done without its question. The next tick then sends control_progress.
+extern bool has_spared_question;
+void report_progress(void);
 void tell(long long what, long long number, const char* text);
 // Tells the simulator that a call fails only because the host lacks this feature. Returns -error.
 long lacks(const char* feature, int error);

@@ -2,6 +2,7 @@
 #include "sim/extensions/programs/host/runtime/host.h"
 
 struct ControlAnswer simulator;
+bool has_spared_question;
 
 static char gathered[1 << 16];
 static size_t gathered_size;
@@ -40,6 +41,7 @@ void ask_about(struct ControlQuestion question, const char* path, const char* se
 const char* ask_with(struct ControlQuestion question, struct iovec first, struct iovec second) {
   question.deferred_bytes = shared.deferred_size;
   shared.deferred_size = 0;
+  has_spared_question = false;
   const struct iovec parts[] = {
       {&question, sizeof question}, {shared.deferred, question.deferred_bytes}, first, second};
   const struct iovec answer[] = {{&simulator, sizeof simulator},
@@ -67,6 +69,7 @@ bool defer(struct DeferredCall call, const struct iovec* parts, int count) {
   for (int i = 0; i < count; end += parts[i++].iov_len)
     memcpy(end, parts[i].iov_base, parts[i].iov_len);
   shared.deferred_size = end - shared.deferred;
+  has_spared_question = true;
   return true;
 }
 
@@ -77,6 +80,13 @@ void defer_about(struct ControlQuestion question, const char* path) {
 
 void flush_deferred_calls(void) {
   if (shared.deferred_size > 0) ask((struct ControlQuestion){.what = control_flush});
+}
+
+void report_progress(void) {
+  if (!has_spared_question) return;
+  has_spared_question = false;
+  const struct ControlQuestion report = {.what = control_progress};
+  KERNEL(write, control_descriptor, &report, sizeof report);
 }
 
 void tell(long long what, long long number, const char* text) {

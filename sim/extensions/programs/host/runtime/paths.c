@@ -88,6 +88,7 @@ static bool may_see(const Path* path, enum Look why) {
   const uint64_t digest = with_text(with_text(0, &path->guest), &path->shared) >> flag_bits;
   uint64_t* const entry = &shared.looks[digest % COUNT(shared.looks)];
   const uint64_t known = *entry >> flag_bits == digest ? *entry : digest << flag_bits;
+  has_spared_question |= *entry == known;
   if (known & is_visible) return true;
   if (shared_type(path) == 0) return false;
   if (own_type(path) != 0) why = look_behind_own;

@@ -9,13 +9,13 @@
 enum { trap_flag = 0x100, longest_loop = 1000, least_patience = 2, most_patience = 64 };
 static const Nanoseconds first_pause = 1000, longest_pause = 16000000, longest_spin = 1000000000;
 
-static long quiet_ticks;  // since the last system call
-static long patience = least_patience;  // A search waits for so many quiet ticks.
-static long ticked_thread;  // its id
+static long quiet_ticks;                  // since the last system call
+static long patience = least_patience;    // A search waits for so many quiet ticks.
+static long ticked_thread;                // its id
 static Nanoseconds first_tick_of_thread;  // in real CPU time
 static struct {
   bool is_on;
-  bool is_wanted;  // See follow_thread().
+  bool is_wanted;     // See follow_thread().
   int steps, period;  // the period is 0 until the first state has returned
   uint64_t digests[longest_loop];
   uint64_t least;
@@ -165,6 +165,7 @@ Nanoseconds cpu_time_since_switch(void) {
 void on_tick(int signal, siginfo_t* info, ucontext_t* context) {
   if (current->id != ticked_thread) first_tick_of_thread = cpu_time();
   ticked_thread = current->id;
+  report_progress();
   if (trace.is_wanted) {
     trace.is_wanted = false;
     if (follow_unseen(context)) pause_spin(context);
