@@ -193,7 +193,7 @@ class Runner final : public RunExtension {
   // A node that boots takes a step outside any event of the queue, and may break a promise in it.
   void after_faults() {
     reseed_if_due();
-    absent_clients_.after_faults();
+    for (AbsentClients& each : absent_clients_) each.after_faults();
     for (RunCheck* check : per_event_checks_) {
       check->after_faults();
       take_news_of(*check);
@@ -320,8 +320,9 @@ class Runner final : public RunExtension {
     if (!status_.is_stopped && !status_.duration_ended_at &&
         scenario_.length() < scenario_.duration)
       stop_at_cutoff();
-    why_bounds_are_open_ = status_.is_cut_short ? std::optional(cut_short_at(world_.now()))
-                                                : absent_clients_.why_blind();
+    for (const AbsentClients& each : absent_clients_)
+      why_bounds_are_open_.push_back(status_.is_cut_short ? cut_short_at(world_.now())
+                                                          : each.why_blind());
     report_.add(report_fault_outside_model(view()));
     report_.add(planned_restarts_.end_duration());
     operator_commands_.end_duration();
@@ -424,11 +425,11 @@ class Runner final : public RunExtension {
   OperatorCommands operator_commands_{view()};
   ProgramLogReader program_logs_{view()};
   IdleFaults idle_faults_{view()};
-  AbsentClients absent_clients_{view()};
+  std::vector<AbsentClients> absent_clients_ = AbsentClients::for_bounds(view());
   std::vector<std::unique_ptr<Explainer>> explainers_ = make_explainers(view());
   // These listen until the end of the duration.
   std::vector<RunListener*> duration_listeners_ = measurement_.listeners();
-  std::optional<Note> why_bounds_are_open_;  // See MeasuredBounds.
+  std::vector<std::optional<Note>> why_bounds_are_open_;  // See MeasuredBounds.
   // Scenario::until cuts the run short at this time. Without it, this is Time::max().
   const Time cutoff_time_;
   std::uint64_t next_periodic_work_event_ = 0;

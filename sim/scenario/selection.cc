@@ -112,8 +112,11 @@ std::vector<std::optional<FailureReason>> outcomes_named(const Tag& tag) {
 
 bool RequestSelection::has_tags(Operation operation, NodeId client) const {
   return (operations.empty() || std::ranges::count(operations, operation) > 0) &&
-         (!has_only_writes || is_write(operation)) && (!zone || zone->contains(client)) &&
-         (!clients || clients->contains(client));
+         (!has_only_writes || is_write(operation)) && has_client(client);
+}
+
+bool RequestSelection::has_client(NodeId client) const {
+  return (!zone || zone->contains(client)) && (!clients || clients->contains(client));
 }
 
 bool RequestSelection::has_outcome(const RequestFailure& failure) const {

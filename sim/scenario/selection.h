@@ -36,6 +36,7 @@ struct RequestSelection {
   Period span{Time{}, Time::max()};  // It includes its start, and not its end.
   std::vector<std::optional<FailureReason>> outcomes = {};  // An empty one stands for a success.
 
+  bool has_client(NodeId client) const;
   // These three are the tests. Only the last needs the request's end.
   bool has_tags(Operation operation, NodeId client) const;
   bool has_time(Time at) const { return span.from <= at && at < span.to; }

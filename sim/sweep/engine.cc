@@ -69,8 +69,8 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   // A slow run holds back the count of all later ones, and the sweep seems to hang. From this age
   // on, the progress line names the run instead of estimating the time left.
   static constexpr std::uint64_t slow_run_ms = 3'000;
-  // Some goals need an option that only some runs draw. After so many runs, an option with a chance
-  // of 2 % has been drawn with one of 98 %.
+  // Some goals need an option that only some runs draw. After so many runs of a cell, an option
+  // with a chance of 2 % has been drawn with one of 98 %.
   static constexpr std::uint64_t runs_for_options = 200;
 
   void run_worker() {
@@ -116,7 +116,8 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
 
   // The totals are small enough to check after every row.
   bool covers_all_goals() const {
-    const bool may_draw_options = part_.plan.has_random_faults() && part_.rows < runs_for_options;
+    const bool may_draw_options =
+        part_.plan.has_random_faults() && part_.rows < runs_for_options * loaded_.cells.size();
     const std::vector<GoalTotal> goals = part_.totals.goals();
     return !goals.empty() && std::ranges::none_of(goals, [&](const GoalTotal& each) {
       return each.is_missed() || (each.count == 0 && may_draw_options);
@@ -144,17 +145,18 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     return options_.deadline && wall_milliseconds() >= *options_.deadline;
   }
 
-  // A run that has not passed must be counted, so the earlier ones may outlast the deadline.
-  bool holds_back_failure() const {
-    return std::ranges::any_of(pending_rows_, [](const auto& each) {
-      const CellTotals& run = each.second.row.totals;
-      return run.violated + run.misses() > 0;
-    });
+  // A run that has not passed must be counted. So it and the earlier ones may outlast the deadline.
+  void note_failure(std::uint64_t run) {
+    const std::scoped_lock lock(mutex_);
+    runs_to_count_ = std::max(runs_to_count_, run + 1);
   }
 
-  SweepRun execute_run(std::uint64_t run) const {
+  SweepRun execute_run(std::uint64_t run) {
     const CellPlan& cell = loaded_.cell_of(run);
-    const RunQuestion question{loaded_.plan.metrics};
+    const RunQuestion question{.metrics = loaded_.plan.metrics, .on_run = [&](const RunRow& row) {
+                                 if (row.totals.violated + row.totals.misses() > 0)
+                                   note_failure(run);
+                               }};
     const RunPlace place{runs_.seed(run), run / loaded_.cells.size(), run};
     JudgedRun judged = judge_seed(cell, question, place);
     std::string csv = run_columns_line(loaded_.plan, judged);
@@ -162,6 +164,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     const bool diverged =
         repeats && csv != run_columns_line(loaded_.plan,
                                            run_variant(cell, question, place, judged.row.variant));
+    if (diverged) note_failure(run);
     return {std::move(judged.row), std::move(csv), repeats, diverged};
   }
 
@@ -194,7 +197,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
       worker_finished_.wait_for(lock, interrupt_poll_interval,
                                 [this] { return active_workers_ == 0; });
       if (is_cancelled()) return abandon_runs();
-      if (time_is_over() && !holds_back_failure()) abandon_runs();
+      if (time_is_over() && part_.next_run >= runs_to_count_) abandon_runs();
       if (active_workers_ == 0) return;
       const std::uint64_t now = wall_milliseconds();
       if (now >= next_checkpoint) {
@@ -274,6 +277,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   SweepLog& log_;
   std::uint64_t next_run_;
   std::uint64_t claimed_rows_;
+  std::uint64_t runs_to_count_ = 0;  // See note_failure().
   std::uint64_t new_events_ = 0;
   std::uint64_t max_pending_rows_ = 0;
   std::uint64_t active_workers_ = 0;

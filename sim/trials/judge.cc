@@ -118,6 +118,7 @@ JudgedRun run_variant(const CellPlan& cell, const RunQuestion& question, RunPlac
   RunRow row = row_of(scenario, outcome, question.metrics, place,
                       cell.profile && !variant.is_as_written, variant);
   row.jobs = std::move(recorder.digests);
+  if (question.on_run) question.on_run(row);
   return {std::move(row), std::move(outcome)};
 }
 

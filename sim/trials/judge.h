@@ -1,6 +1,7 @@
 // Makes the run of a cell for one seed.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <span>
 
@@ -19,6 +20,8 @@ struct RunQuestion {
   bool digests_jobs = false;                    // See RunRow::jobs.
   std::optional<Duration> workload_start = {};  // This replaces the default one.
   bool judges = true;                           // Otherwise the run has no checks and no bounds.
+  // This hears of each run at once, also if its seed needs another.
+  std::function<void(const RunRow&)> on_run = {};
 };
 
 // Makes exactly this run.

@@ -109,6 +109,15 @@ class Runs(simulator.Case):
         self.require_violation("command_takes_effect")
         self.assertEqual(self.summary()["faults"][-1]["outcome"], "no_effect")
 
+    @pytest.mark.needs("balancing")
+    def test_a_bound_on_a_selection_needs_a_client_that_it_selects(self):
+        zones = [{"name": "east", "nodes": ["c1"]}, {"name": "west", "nodes": [1, "c2"]}]
+        scenario = {"duration": "3s", "nodes": {"web": {"algorithm": "endpoint"}},
+                    "network": {"zones": zones}, "faults": [{"at": "2s", "crash": "east"}],
+                    "workload": {"clients": 2, "arrivals": {"poisson": "20/s"}}}
+        self.play(scenario, 2, expect={"failed{zone:east}": "<50%"})
+        self.play(scenario, 0, expect={"failed{zone:west}": "<50%"})
+
     def test_a_run_that_has_mostly_failed_leads_with_that(self):
         self.play(RAFT, 0, faults=[{"at": "1s", "crash": [1, 2]}])
         self.assertRegex(self.summary()["headline"], r"^HELD: \d\d(\.\d)? %")
@@ -155,6 +164,12 @@ class Servers(simulator.Case):
         play("exec ./typo", "assertion", 1)
         play("exec ./typo", "server_ended", 0)
 
+    def test_each_write_to_a_file_starts_the_timeout_anew(self):
+        work = "i=0; while [ $i -lt 2000 ]; do i=$((i + 1)); done"
+        app = shell("exec 3>rows", f"for row in $(seq 300); do {work}; echo row >&3; done",
+                    asserts("done", True), timeout="300ms")
+        self.play({"duration": "1s", "nodes": {"app": app}}, 0)
+
     def test_no_entry_sets_a_signal_aside(self):
         for end, code in ("exit 1", 0), ("kill -ABRT $$", 1):
             app = shell(asserts("up", True), "sleep 0.1", f"echo fatal: no slot; {end}")
@@ -176,7 +191,9 @@ class Servers(simulator.Case):
             self.assertFalse(self.require_violation("assertion").get("known_as"))
 
     def test_a_plain_line_that_may_follow_any_error_gets_no_entry(self):
-        for first, has_entry in ("port is busy", False), ("ERROR port is busy", True):
+        for first, has_entry in (("port is busy", False), ("ERROR port is busy", True),
+                                 ("ERROR no plugin; echo port is busy", False),
+                                 ("ERROR port is busy; echo INFO closing", True)):
             lines = [f"echo {first}", "echo giving up", "exit 1"]
             for scenario, broken in ((template({"serial_driver_a": lines}), "assertion"),
                                      ({"nodes": {"s": shell("sleep 1", *lines)}}, "server_ended")):
@@ -187,7 +204,12 @@ class Servers(simulator.Case):
         crash = ["Traceback (most recent call last):", "  File a.py", "KeyError: 7"]
         report = ["=== FAILURES ===", *crash, "FAILED t.py::a", "1 failed in 0.1s"]
         for lines, code in (([*crash, *report], 1), (["ERROR the sums differ", *report], 1),
-                            ([*report, *crash, *report], 1), (["connecting", *report], 0)):
+                            ([*report, *crash, *report], 1), (["connecting", *report], 0),
+                            (["AssertionError: sums differ", *report], 1),
+                            (["a.sh: 3: verify: not found", *report], 1),
+                            (["=== RUN   TestB", "PASS", "ERROR the sums differ", *report], 1),
+                            (["= test session starts =", "= no tests ran in 0.1s =",
+                              "ERROR: file not found", *report], 1)):
             driver = ["mkdir first && exit 0", *(f"echo '{each}'" for each in lines), "exit 1"]
             self.play(template({"serial_driver_a": driver}), code,
                       known_failures=["exit of serial_driver_a: FAILED t.py::a"])

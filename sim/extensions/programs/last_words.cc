@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <initializer_list>
 #include <optional>
+#include <ranges>
 #include <vector>
 
 #include "sim/extensions/programs/child.h"
@@ -107,6 +108,7 @@ enum class Severity : std::uint8_t { harmless, complaint, error, fatal, panic };
 struct Entry {
   Severity severity = Severity::harmless;
   std::string_view text;  // It begins after the time, if the line begins with one.
+  bool has_level = false;
 };
 
 Severity severity_of_level(std::string_view level) {
@@ -133,7 +135,7 @@ Entry entry_of(std::string_view line) {
       R"((?i)\b(error|failed|failure|cannot|can't|could not|unable to|invalid|corrupt\w*)\b)");
   for (const Regex& format : formats) {
     if (const auto found = format.search(line))
-      return {severity_of_level((*found)[2]), {(*found)[1].begin(), line.end()}};
+      return {severity_of_level((*found)[2]), {(*found)[1].begin(), line.end()}, true};
   }
   return {complaint.search(line) ? Severity::complaint : Severity::harmless, line};
 }
@@ -228,13 +230,23 @@ std::string last_words(std::string_view log, std::size_t size_of_last_step) {
 }
 
 bool has_error(std::string_view log) {
+  static const Regex without_level(
+      R"(^[\w.]+(?:Error|Exception)(?::|$)|: (?:command )?not found$)");
   return crash_report(log) || std::ranges::any_of(telling_lines(log, nullptr), [](auto line) {
-           return entry_of(line).severity >= Severity::error;
+           return entry_of(line).severity >= Severity::error || without_level.search(line);
          });
 }
 
+// The quote has the error and the last line. A line without a level between them may be the cause.
 bool has_distinct_last_words(std::string_view log) {
-  return has_error(log) || telling_lines(log, nullptr).size() == 1;
+  const std::vector<std::string_view> lines = telling_lines(log, nullptr);
+  if (crash_report(log) || lines.size() == 1) return true;
+  for (const std::string_view line : lines | std::views::reverse) {
+    const Entry entry = entry_of(line);
+    if (entry.severity >= Severity::error) return true;
+    if (!entry.has_level && !is_indented(line) && line.data() != lines.back().data()) break;
+  }
+  return false;
 }
 
 void RecentOutput::add(Time now, std::string output) {

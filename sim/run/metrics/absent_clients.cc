@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sim/base/text.h"
+#include "sim/scenario/selection.h"
 
 namespace ballast {
 namespace {
@@ -26,13 +27,29 @@ bool hits_only_clients(FaultAction action, std::uint32_t servers) {
 
 }  // namespace
 
+// A tier's metric may select callers that are no clients. Their requests stem from any client.
+AbsentClients::AbsentClients(const RunView& run, const Metric& metric) : run_(run) {
+  const RequestSelection selection = selection_of(metric.selection(), run.scenario);
+  std::vector<NodeId> all;
+  for (std::uint32_t i = 1; i <= run.scenario.client_count(); ++i) {
+    all.push_back({run.scenario.server_count() + i});
+    if (selection.has_client(all.back())) clients_.push_back(all.back());
+  }
+  if (clients_.empty()) clients_ = std::move(all);
+}
+
+std::vector<AbsentClients> AbsentClients::for_bounds(const RunView& run) {
+  std::vector<AbsentClients> all;
+  if (!run.demands.judges_objectives || !run.scenario.expect) return all;
+  for (const Requirement& bound : run.scenario.expect->bounds) all.emplace_back(run, bound.metric);
+  return all;
+}
+
 void AbsentClients::after_faults() {
-  if (!run_.demands.judges_objectives || !run_.scenario.expect || run_.scenario.client_count() == 0)
-    return;
+  if (clients_.empty()) return;
   const World& world = run_.world;
   bool has_client = false;
-  for (NodeId node{run_.scenario.server_count() + 1}; node.value <= world.node_count();
-       node = node.next()) {
+  for (const NodeId node : clients_) {
     const bool asks =
         world.is_up(node) && !world.is_paused(node) && !world.machine(node).is_stopping();
     (asks ? has_client : has_lost_client_) = true;
@@ -60,8 +77,9 @@ std::optional<Note> AbsentClients::why_blind() const {
       continue;
     if (each.to != Time::max() && !has_other_fault_in(each)) continue;
     return Note("clients_absent",
-                formatted("no client ran from {} {}; put a client where the faults spare it",
-                          each.from, each.to == Time::max() ? "on" : formatted("to {}", each.to)))
+                formatted(
+                    "none of its clients ran from {} {}; put a client where the faults spare it",
+                    each.from, each.to == Time::max() ? "on" : formatted("to {}", each.to)))
         .with("at", each.from);
   }
   if (!has_lost_client_ || !run_.scenario.workload->script) return std::nullopt;

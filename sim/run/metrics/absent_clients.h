@@ -1,4 +1,5 @@
-// Metrics say what the clients saw, so they miss whatever happens while no client runs.
+// Metrics say what the clients saw, so they miss whatever happens while no client runs. For a
+// metric with a selection, only the clients count that it selects.
 #pragma once
 
 #include <optional>
@@ -10,7 +11,9 @@ namespace ballast {
 
 class AbsentClients {
  public:
-  explicit AbsentClients(const RunView& run) : run_(run) {}
+  AbsentClients(const RunView& run, const Metric& metric);
+  // Returns one for each bound that the run judges.
+  static std::vector<AbsentClients> for_bounds(const RunView& run);
 
   // Only faults stop and start clients.
   void after_faults();
@@ -26,7 +29,8 @@ class AbsentClients {
   bool has_other_fault_in(const Absence& absence) const;
 
   const RunView run_;
-  std::vector<Absence> absences_;  // In these, no client at all has run.
+  std::vector<NodeId> clients_;
+  std::vector<Absence> absences_;  // In these, none of those clients has run.
   bool has_lost_client_ = false;
 };
 

@@ -82,8 +82,9 @@ std::vector<Claim> judge_bounds(const RunView& run, const RunOutcome& outcome,
   std::vector<Claim> claims;
   for (std::size_t i = 0; i < bounds.size(); ++i) {
     claims.push_back(
-        why_idle ? Claim{ClaimKind::bound, bounds[i].metric.name, ClaimState::idle, why_idle}
-                 : judge_bound(bounds[i], measured.values.at(i), outcome, measured.why_partial));
+        why_idle
+            ? Claim{ClaimKind::bound, bounds[i].metric.name, ClaimState::idle, why_idle}
+            : judge_bound(bounds[i], measured.values.at(i), outcome, measured.why_partial.at(i)));
   }
   return claims;
 }

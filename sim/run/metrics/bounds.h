@@ -11,8 +11,8 @@ namespace ballast {
 struct MeasuredBounds {
   // Each bound is judged on its value here. The list is empty if the run judges no objectives.
   std::vector<MetricValue> values;
-  // The values leave out a part of the duration for this reason, so that they meet no bound.
-  std::optional<Note> why_partial;
+  // If a value leaves out a part of the duration, and so meets no bound, this says why.
+  std::vector<std::optional<Note>> why_partial;
 };
 
 // Returns a claim for each bound. The outcome needs its violations and its metrics.

@@ -23,14 +23,14 @@ const std::array<Framework, 5>& frameworks() {
        {Regex(R"(^=+ (?:test session starts|FAILURES|ERRORS) =+$)"),
         Regex(R"(^((?:FAILED|ERROR) \S+\.py[^\s\[]*\[.*?\])(?: - |\s*$))"
               R"(|^((?:FAILED|ERROR) \S+\.py\S*|INTERNALERROR))"),
-        Regex(R"(^!+ .* !+$)")},
+        Regex(R"(^!+ .* !+$|^=* ?(?:no tests ran|\d+ (?:deselected|x\w+|warnings?)\b.*) in \d)")},
        // unittest; a subtest has its parameters after the name
        {Regex(R"(^\w+ \([\w.]+\) \.\.\. )"), Regex(R"(^((?:FAIL|ERROR): \w+ \([\w.]+\).*))"),
         Regex(R"(^(?:FAILED \(\w+=\d+|Ran \d+ tests? in))")},
        // go test; subtests are indented
        {Regex("^=== RUN "),
         Regex(R"(^\s*(--- FAIL: \S+|FAIL\s+\S+ \[\w+ failed\]|(?:panic|fatal error): .*))"),
-        Regex(R"(^(?:FAIL$|FAIL\t|ok  \t|\?   \t|coverage: |exit status \d+$))")},
+        Regex(R"(^(?:PASS$|FAIL$|FAIL\t|ok  \t|\?   \t|coverage: |exit status \d+$))")},
        // cargo test
        {Regex(R"(^running \d+ tests?$)"), Regex(R"(^(test .+ \.\.\. FAILED))"),
         Regex(R"(^(?:test result: |error: test failed|error: \d+ targets? failed|    `?-))")},
