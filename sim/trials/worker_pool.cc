@@ -117,6 +117,13 @@ WorkerPool::WorkerPool(std::uint32_t jobs) : jobs_(jobs) {
   SIM_ASSERT(jobs > 0, "a pool has at least one job");
 }
 
+WorkerPool::~WorkerPool() {
+  const std::scoped_lock lock(mutex_);
+  is_closing_ = true;
+  has_work_.notify_all();
+  // `threads_` is the last member, so its destructor joins the threads while the others still live.
+}
+
 void WorkerPool::run_all(std::size_t count, const std::function<void(std::size_t)>& task) {
   run_batch(count, /*may_end_early=*/false, [&](std::size_t index) -> Consumer {
     task(index);
@@ -131,7 +138,7 @@ void WorkerPool::run_batch(std::size_t count, bool may_end_early, const Producer
 void WorkerPool::post(Work work) {
   const std::scoped_lock lock(mutex_);
   if (posted_.size() >= idle_threads_ && live_threads_ < jobs_) {
-    threads_.emplace_back([this](const std::stop_token& closing) { serve(closing); });
+    threads_.emplace_back([this] { serve(); });
     ++live_threads_;
     ++idle_threads_;
   }
@@ -139,9 +146,11 @@ void WorkerPool::post(Work work) {
   has_work_.notify_one();
 }
 
-void WorkerPool::serve(const std::stop_token& closing) {
+void WorkerPool::serve() {
   std::unique_lock lock(mutex_);
-  while (has_work_.wait(lock, closing, [this] { return !posted_.empty(); })) {
+  for (;;) {
+    has_work_.wait(lock, [this] { return is_closing_ || !posted_.empty(); });
+    if (posted_.empty()) return;
     Work work = std::move(posted_.front());
     posted_.pop_front();
     --idle_threads_;

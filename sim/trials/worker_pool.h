@@ -14,7 +14,7 @@
 namespace ballast {
 
 // A command makes one pool, and passes it to each of its searches. The pool starts a thread only
-// when it has work for one, and keeps it for later work. Its destructor waits for all workers.
+// when it has work for one, and keeps it for later work.
 //
 // run_all() and run_in_order() have the effect of a plain loop over the indexes, for any number of
 // jobs. If a task throws, the later ones are cancelled, and the caller gets the exception of the
@@ -25,6 +25,10 @@ class WorkerPool {
  public:
   // At most `jobs` tasks run at once. REQUIRES that `jobs` is at least 1.
   explicit WorkerPool(std::uint32_t jobs);
+  WorkerPool(const WorkerPool&) = delete;
+  WorkerPool& operator=(const WorkerPool&) = delete;
+  // Waits for all workers.
+  ~WorkerPool();
 
   std::uint32_t jobs() const { return jobs_; }
 
@@ -66,17 +70,17 @@ class WorkerPool {
 
   void run_batch(std::size_t count, bool may_end_early, const Producer& produce);
   void post(Work work);
-  void serve(const std::stop_token& closing);
+  void serve();
 
   const std::uint32_t jobs_;
 
   // The mutex guards all members below.
   std::mutex mutex_;
-  std::condition_variable_any has_work_;
+  std::condition_variable has_work_;
   std::deque<Work> posted_;
   std::size_t live_threads_ = 0;
   std::size_t idle_threads_ = 0;
-  // This is the last member, so its destructor joins the threads while the others still live.
+  bool is_closing_ = false;
   std::vector<std::jthread> threads_;
 };
 
