@@ -105,7 +105,7 @@ def store_of(algorithm, **config):
 STORE = {"duration": "3s", "budget": {"events": 100_000},
          "nodes": {"db": {"count": 5, "algorithm": "raft"}},
          "network": {"latency": {"uniform": ["1ms", "9ms"]}}, "disk": {"flush": "15ms"},
-         "workload": {"clients": 2, "keys": 8, "arrivals": {"poisson": "150/s"}}}
+         "workload": {"clients": 2, "keys": 8, "start": "0s", "arrivals": {"poisson": "150/s"}}}
 SERVICE = {"duration": "3s", "budget": STORE["budget"], "network": STORE["network"],
            "nodes": {"web": {"count": 5, "algorithm": "endpoint",
                              "config": {"service": {"exponential": "20ms"}}},
