@@ -12,6 +12,8 @@ constexpr std::uint64_t overload_percents[] = {130, 300};
 // Above this percent of the capacity, the line is nearly vertical, and any latency is precise
 // enough.
 constexpr std::uint64_t steep_percent = 91;
+// From this percent on, the search has kept just those loads whose runs happened to stay calm.
+constexpr std::uint64_t lucky_percent = 90;
 // A guess is trusted up to this factor beyond a load that was measured.
 constexpr std::uint64_t max_guess_factor = 16;
 // At the lightest load, the gap between requests is this many times their latency.
@@ -340,6 +342,21 @@ std::vector<OfferedLoad> vague_loads(const LoadCells& cells, const CapacitySearc
   return vague;
 }
 
+// Such runs may seem settled because they have missed the rare long queues.
+void doubt_lucky_points(const LoadCells& cells, CurveLine& line) {
+  if (!line.is_saturated || keeps_its_times(cells.scenario())) return;
+  const std::span<const Metric> metrics = cells.options().metrics;
+  for (CurvePoint& point : line.points) {
+    if (line.successes_at(point.load) * 100 < line.capacity * lucky_percent) continue;
+    for (std::size_t i = 0; i < point.estimates.size(); ++i) {
+      MetricEstimate& estimate = point.estimates[i];
+      if (!metrics[i].is_latency() || !estimate.high) continue;
+      estimate.high.reset();
+      estimate.is_settled = false;
+    }
+  }
+}
+
 bool sharpen_points(LoadCells& cells, const CapacitySearch& search) {
   std::vector<OfferedLoad> vague = vague_loads(cells, search);
   std::erase_if(vague, [&](OfferedLoad load) {
@@ -358,6 +375,7 @@ CurveLine search_line(LoadCells cells, const std::function<void(const CurveLine&
   const auto line = [&] {
     CurveLine known = capacity.line();
     if (has_objective) objective.add_to(known);
+    doubt_lucky_points(cells, known);
     known.imprecision.latencies = vague_loads(cells, capacity);
     return known;
   };
