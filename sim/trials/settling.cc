@@ -111,8 +111,8 @@ Duration common_length(const std::vector<Pilot>& pilots, Duration first, std::ui
   }
   for (const Pilot& each : pilots) {
     const std::uint64_t most = std::min(max_events, each.cell.scenario.budget.events / 2);
-    while (length > first &&
-           Wide{each.events()} * (length.ns / first.ns) > Wide{most} * (each.length.ns / first.ns))
+    while (length > first && WideSigned{each.events()} * (length.ns / first.ns) >
+                                 WideSigned{most} * (each.length.ns / first.ns))
       length = length / 2;
   }
   return length;

@@ -118,7 +118,7 @@ def judge(number, folder):
         held["band"] = [point["p99_ns"]["low"] <= system.p99(point["offered"]) * 1e9
                         <= (point["p99_ns"]["high"] or math.inf) for point in told["values"]
                         if point["offered"] < true_capacity * (1 - PRECISION)
-                        and not point["overloaded"]]
+                        and not point["overloaded"] and point["p99_ns"]["low"] is not None]
         # At twice the speed, everything happens as before, in half the time.
         faster = 2 * last_true(lambda rate: system.tail(rate, 2 * system.timeout) <= MAY_FAIL, 0,
                                system.full)
