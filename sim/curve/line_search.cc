@@ -342,7 +342,7 @@ std::vector<OfferedLoad> vague_loads(const LoadCells& cells, const CapacitySearc
   return vague;
 }
 
-// Such runs may seem settled because they have missed the rare long queues.
+// A run near the capacity may seem settled because it has missed the rare long queues.
 void doubt_lucky_points(const LoadCells& cells, CurveLine& line) {
   if (!line.is_saturated || keeps_its_times(cells.scenario())) return;
   const std::span<const Metric> metrics = cells.options().metrics;

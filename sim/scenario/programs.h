@@ -31,7 +31,7 @@ class ProgramLog {
 
 // What another machine must have to run some programs.
 struct SoftwareNeeds {
-  std::set<std::string> packages;        // of Debian
+  std::set<std::string> packages;        // These have the names that Debian gives them.
   std::set<std::string> other_programs;  // Ballast knows no package for these.
 };
 

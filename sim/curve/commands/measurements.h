@@ -16,7 +16,8 @@ struct MeasuredPoint {
   OfferedLoad load;
   bool is_predicted = false;  // it takes no part in the fit
   std::vector<Metric> metrics;
-  std::vector<std::uint64_t> values;  // by metric; positive, on the scale of MetricValue::value
+  // Each metric has one value. It is positive, and on the scale of MetricValue::value.
+  std::vector<std::uint64_t> values;
 };
 
 // `options` names the scenario whose settings and metrics the columns may name. Throws InputError

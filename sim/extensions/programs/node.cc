@@ -672,7 +672,7 @@ class ProgramNode final : public Process, private ProgramView {
   ProgramJournal journal_;
   NodeId running_as_;                           // during an incarnation under the host
   std::vector<FileChange> cache_;               // between two incarnations
-  std::vector<FileAttributes> attributes_;      // of the files
+  std::vector<FileAttributes> attributes_;      // The next start gives them back to the files.
   std::optional<ProgramError> error_of_crash_;  // a crash is no step, so the next boot reports it
   std::uint32_t message_type_ = 0;
   std::uint32_t order_type_ = Pools::no_type;
