@@ -8,7 +8,7 @@ import pytest
 
 import simulator
 from claim_cases import PYTHON, asserts, node, shell, template
-from notes import notes_in, require_values
+from notes import notes_in, require_reason, require_values
 
 pytestmark = [pytest.mark.gate, pytest.mark.needs("raft")]
 
@@ -200,19 +200,31 @@ class Servers(simulator.Case):
                 self.play(scenario, 1)
                 self.assertEqual(bool(self.require_violation(broken).get("known_as")), has_entry)
 
-    def test_an_error_before_the_report_of_a_known_test_counts(self):
+    def test_an_error_before_the_report_of_a_known_test_is_undecided(self):
         crash = ["Traceback (most recent call last):", "  File a.py", "KeyError: 7"]
         report = ["=== FAILURES ===", *crash, "FAILED t.py::a", "1 failed in 0.1s"]
-        for lines, code in (([*crash, *report], 1), (["ERROR the sums differ", *report], 1),
-                            ([*report, *crash, *report], 1), (["connecting", *report], 0),
-                            (["AssertionError: sums differ", *report], 1),
-                            (["a.sh: 3: verify: not found", *report], 1),
-                            (["=== RUN   TestB", "PASS", "ERROR the sums differ", *report], 1),
+        for lines, code in (([*crash, *report], 2), (["ERROR the sums differ", *report], 2),
+                            ([*report, *crash, *report], 2), (["connecting", *report], 0),
+                            (["AssertionError: sums differ", *report], 2),
+                            (["a.sh: 3: verify: not found", *report], 2),
+                            (["=== RUN   TestB", "PASS", "ERROR the sums differ", *report], 2),
                             (["= test session starts =", "= no tests ran in 0.1s =",
-                              "ERROR: file not found", *report], 1)):
+                              "ERROR: file not found", *report], 2)):
             driver = ["mkdir first && exit 0", *(f"echo '{each}'" for each in lines), "exit 1"]
             self.play(template({"serial_driver_a": driver}), code,
                       known_failures=["exit of serial_driver_a: FAILED t.py::a"])
+
+    def test_a_known_test_that_logs_an_error_is_no_violation(self):
+        scenario = template({"serial_driver_a": ["mkdir first && exit 0",
+                                                 f"exec {PYTHON} a.py"]})
+        scenario["nodes"]["tester"]["files"]["a.py"] = [
+            "import logging, unittest", "class A(unittest.TestCase):",
+            "  def test_a(self): logging.error('no reply'); self.fail()", "unittest.main()"]
+        self.play(scenario, 1)
+        known = [self.require_violation("assertion")["known_as"]]
+        self.play(scenario, 2, known_failures=known)
+        require_reason(self.summary(), "wrong_setting", rule="error_beside_known_test")
+        self.play(scenario, 0, known_failures=[*known, "exit of serial_driver_a: ERROR:root:no *"])
 
     def test_ordinary_output_beside_a_known_test_is_no_further_failure(self):
         for test, lines in (("FAILED t.py::a", ["Aborted order 7", "3 failed, 97 done", "{}"]),

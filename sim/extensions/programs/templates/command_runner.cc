@@ -82,6 +82,18 @@ BrokenRule rule_for_failure(const CommandEnd& end, const FailureName& name) {
           .known_as = name.suggested_entry};
 }
 
+// Only the user knows whether the error is a failure, so the run has no verdict.
+BrokenRule rule_for_earlier_error(const FailureName& name) {
+  const std::string& entry = name.suggested_entry.empty() ? name.exact : name.suggested_entry;
+  return {
+      .rule = {"error_beside_known_test",
+               "a command has printed an error before the report of its known failed tests"},
+      .detail = formatted(", which may be another failure; if a test has only logged it, add {} "
+                          "to known_failures",
+                          to_json(entry)),
+      .is_wrong_setting = true};
+}
+
 }  // namespace
 
 void write_order(JsonWriter& event, const CommandOrder& order) {
@@ -130,6 +142,11 @@ void state_end(const CommandEnd& end, const KnownFailures& known, ProgramTallies
     if (!known.set_aside(name, tallies) && !effects.broken_rule)
       effects.broken_rule = rule_for_failure(end, name);
   }
+  for (const LastWords& error : end.earlier_errors) {
+    const FailureName name = FailureName::of_exit(end.start.command, error);
+    if (!effects.broken_rule && !known.set_aside(name, tallies))
+      effects.broken_rule = rule_for_earlier_error(name);
+  }
 }
 
 void CommandRunner::obey(const Value& event, HostedIncarnation& node) {
@@ -174,6 +191,7 @@ void CommandRunner::read_report(std::string_view line) {
   end.failed_tests = tests.failures();
   end.last_words = LastWords::of(joined(std::vector(lines.begin(), lines.end()), "\n") + '\n');
   end.further_failures = tests.further_failures();
+  if (!end.failed_tests.empty()) end.earlier_errors = tests.earlier_errors();
   std::vector<std::string> suspects;
   for (const std::string& gap : denied) {
     if (gap == another_process || !survived.contains(gap) || blames_gap(end.last_words.text))

@@ -49,13 +49,14 @@ struct CommandEnd {
   LastWords last_words;
   std::vector<std::string> failed_tests;    // A test framework has named these in the output.
   std::vector<LastWords> further_failures;  // See TestReport.
+  std::vector<LastWords> earlier_errors;    // See TestReport.
   std::string last_lines;
   std::string excuse;  // This names what Ballast has denied the node, and so may explain a failure.
   // Returns the status as a shell gives it.
   int exit_code() const;
   bool tells_of_kill() const;  // See Channel.
   BALLAST_DESCRIBE(CommandEnd, start, status, was_killed, last_words, failed_tests,
-                   further_failures, last_lines, excuse);
+                   further_failures, earlier_errors, last_lines, excuse);
 };
 
 // --- The node's side -----------------------------------------------------------------------------

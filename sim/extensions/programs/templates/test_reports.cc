@@ -87,7 +87,7 @@ void TestReport::read(std::string_view line) {
 // The errors within a report are those of its failed tests.
 void TestReport::read_line_of_report(bool ends_report) {
   if (!std::exchange(is_in_report_, !ends_report) && has_error(rest_))
-    errors_.push_back(LastWords::of(rest_));
+    earlier_errors_.push_back(LastWords::of(rest_));
   rest_.clear();
 }
 
@@ -102,7 +102,7 @@ void TestReport::count(std::string_view line) {
 }
 
 std::vector<LastWords> TestReport::further_failures() const {
-  std::vector<LastWords> all = errors_;
+  std::vector<LastWords> all;
   if (!death_.empty()) all.push_back({death_});
   if (LastWords words = LastWords::of(rest_); !words.text.empty()) all.push_back(std::move(words));
   if (counted_failures_ > named_failures_)

@@ -20,21 +20,25 @@ class TestReport {
 
   // Returns the words with which lines have named a failed test, or another failure.
   std::vector<std::string> failures() const { return {failures_.begin(), failures_.end()}; }
-  // Returns what shows that those are not all: a death, an error outside the frameworks' reports,
-  // any words after the last report, or a count that does not fit.
+  // Returns what shows that those are not all: a death, any words after the last report, or a count
+  // that does not fit.
   std::vector<LastWords> further_failures() const;
+  // Returns the errors that stand before a report. Each may be the failure of an earlier step of
+  // the command, or only a line that a test has logged: plain unittest prints nothing when it
+  // begins.
+  const std::vector<LastWords>& earlier_errors() const { return earlier_errors_; }
 
  private:
   void count(std::string_view line);
   void read_line_of_report(bool ends_report);
 
   std::set<std::string> failures_;
+  std::vector<LastWords> earlier_errors_;
   std::optional<std::size_t> framework_;  // This one has printed the latest report.
   bool is_in_report_ = false;
-  bool follows_failure_ = false;   // The details of a failure are indented.
-  std::string death_;              // This line tells that a signal has killed a child.
-  std::vector<LastWords> errors_;  // These stand before a report.
-  std::string rest_;               // The end of the text after the last line of a report.
+  bool follows_failure_ = false;  // The details of a failure are indented.
+  std::string death_;             // This line tells that a signal has killed a child.
+  std::string rest_;              // The end of the text after the last line of a report.
   std::size_t named_failures_ = 0, counted_failures_ = 0;
   std::size_t tap_tests_ = 0, planned_tap_tests_ = 0;
 };
