@@ -20,6 +20,7 @@
 #include "sim/base/sentence.h"
 #include "sim/explain/explanation.h"
 #include "sim/measure/histogram.h"
+#include "sim/measure/period.h"
 #include "sim/run/explainer.h"
 #include "sim/scenario/tiers.h"
 
@@ -33,7 +34,7 @@ class SlowRequestMeter final : public Explainer, public RunListener {
 
   OccurrenceMask wants() const override {
     return mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::received) |
-           mask_of(OccurrenceKind::held_up) | mask_of(OccurrenceKind::stated);
+           mask_of(OccurrenceKind::held_up) | mask_of(OccurrenceKind::stated) | pause_changes;
   }
   void see(const Occurrence& seen, const World& world) override;
   void end_run(RunOutcome& outcome) override {
@@ -41,6 +42,11 @@ class SlowRequestMeter final : public Explainer, public RunListener {
   }
 
  private:
+  static constexpr OccurrenceMask pause_changes = mask_of(OccurrenceKind::paused) |
+                                                  mask_of(OccurrenceKind::resumed) |
+                                                  mask_of(OccurrenceKind::crashed);
+  // The periods in which each node was frozen, in the order of time.
+  using Pauses = std::map<NodeId, std::vector<Period>>;
   // The trip of one message.
   struct Hop {
     EventId sent_in;  // This step has sent the message.
@@ -93,6 +99,7 @@ class SlowRequestMeter final : public Explainer, public RunListener {
   SlowRequests finish(const Scenario& scenario) const;
   Trace* trace_of(const RequestId& request);
   void close(Session session);
+  void see_pause_change(const Occurrence& seen, const World& world);
   void see_fact(const Occurrence& seen);
   void see_request_sent(const Occurrence& seen, const World& world);
   void see_answer_sent(const Occurrence& seen, const World& world);
@@ -103,6 +110,7 @@ class SlowRequestMeter final : public Explainer, public RunListener {
   std::map<RequestId, Trace*> calls_;
   std::map<std::uint64_t, Transit> in_transit_;  // The key is the number of the message.
   std::map<std::uint64_t, Bucket> buckets_;      // The key is the bucket's first nanosecond.
+  Pauses pauses_;
   std::uint64_t successes_ = 0;
 };
 
@@ -121,7 +129,8 @@ std::string setting_behind(TimeSpent spent, const std::string& place, const Scen
 // start. Everything after `now_` has been given away.
 class SlowRequestMeter::Walk {
  public:
-  Walk(const Trace& trace, Time end, Bucket& sums) : trace_(trace), now_(end), sums_(sums) {}
+  Walk(const Trace& trace, const Pauses& pauses, Time end, Bucket& sums)
+      : trace_(trace), pauses_(pauses), now_(end), sums_(sums) {}
 
   // Explains the time for which a node has held a request, from `since` until the step that has
   // answered it. For the client, `request` is null.
@@ -145,8 +154,23 @@ class SlowRequestMeter::Walk {
  private:
   void back_to(Time time, TimeSpent spent, NodeId node) {
     if (time >= now_) return;
-    sums_.nanoseconds[{spent, node}] += static_cast<Wide>((now_ - time).ns);
+    const bool is_at_node = spent == TimeSpent::working || spent == TimeSpent::waiting;
+    const Duration frozen = is_at_node ? time_frozen(node, time) : Duration{};
+    if (frozen > Duration{})
+      sums_.nanoseconds[{TimeSpent::stalled, node}] += static_cast<Wide>(frozen.ns);
+    sums_.nanoseconds[{spent, node}] += static_cast<Wide>((now_ - time - frozen).ns);
     now_ = time;
+  }
+
+  // Returns for how long the node was frozen between `since` and `now_`.
+  Duration time_frozen(NodeId node, Time since) const {
+    const auto own = pauses_.find(node);
+    if (own == pauses_.end()) return {};
+    Duration sum;
+    for (auto each = std::ranges::upper_bound(own->second, since, {}, &Period::to);
+         each != own->second.end() && each->from < now_; ++each)
+      sum += std::min(each->to, now_) - std::max(each->from, since);
+    return sum;
   }
 
   void explain_hop(const Hop& hop, NodeId server) {
@@ -206,6 +230,7 @@ class SlowRequestMeter::Walk {
   }
 
   const Trace& trace_;
+  const Pauses& pauses_;
   Time now_;
   Bucket& sums_;
 };
@@ -222,6 +247,7 @@ bool SlowRequestMeter::is_wanted(const RunView& run) {
 
 void SlowRequestMeter::see(const Occurrence& seen, const World& world) {
   if (seen.what == OccurrenceKind::stated) return see_fact(seen);
+  if ((mask_of(seen.what) & pause_changes) != 0) return see_pause_change(seen, world);
   if (seen.what == OccurrenceKind::held_up) {
     const auto transit = in_transit_.find(seen.message);
     if (transit != in_transit_.end()) transit->second.hop().due = seen.at;
@@ -232,6 +258,15 @@ void SlowRequestMeter::see(const Occurrence& seen, const World& world) {
   } else if (seen.payload.type == Pools::answer_type) {
     see_answer_sent(seen, world);
   }
+}
+
+// Pauses may overlap, and a crash ends them all.
+void SlowRequestMeter::see_pause_change(const Occurrence& seen, const World& world) {
+  std::vector<Period>& own = pauses_[seen.node];
+  const bool was_frozen = !own.empty() && own.back().to == Time::max();
+  const bool is_frozen = seen.what != OccurrenceKind::crashed && world.is_paused(seen.node);
+  if (is_frozen && !was_frozen) own.push_back({seen.at, Time::max()});
+  if (was_frozen && !is_frozen) own.back().to = seen.at;
 }
 
 // Returns null if the client's request has ended.
@@ -265,7 +300,8 @@ void SlowRequestMeter::see_fact(const Occurrence& seen) {
       Bucket& sums = buckets_[Histogram::bucket_around(seen.at - trace->began).first];
       ++sums.count;
       ++successes_;
-      Walk(*trace, seen.at, sums).explain_stay(seen.node, nullptr, trace->began, seen.cause, {});
+      Walk(*trace, pauses_, seen.at, sums)
+          .explain_stay(seen.node, nullptr, trace->began, seen.cause, {});
     }
     close({returned->request.client, returned->request.session});
   }

@@ -11,7 +11,7 @@
 namespace ballast {
 
 //   waiting   The request waited in a queue of the place: for a worker, a lock or a connection.
-//   stalled   A message had reached the place, but its CPU was busy or its process frozen.
+//   stalled   The place was frozen, or a message had reached it and waited for its CPU.
 //   working   The place had the request, and waited neither in a queue nor for a call.
 //   network   The request was on its way to the place, or the answer on its way back.
 //   retrying  The place had sent an earlier attempt, and had yet to send the one that succeeded.

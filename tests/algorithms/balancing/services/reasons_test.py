@@ -139,6 +139,11 @@ PAUSE = [{"at": "900ms", "for": "300ms", "pause": 2}]
     ({"lb": balancer("web", probe_interval="0s"), "web": SLOW}, PAUSE,
      {("network", "lb"): 2, ("network", "web"): 2, ("stalled", "web"): 198,
       ("working", "web"): 300}),
+    # The answer is due at 1.302 s, in the pause.
+    ({"lb": balancer("web", probe_interval="0s"), "web": SLOW},
+     [{"at": "1100ms", "for": "400ms", "pause": 2}],
+     {("network", "lb"): 2, ("network", "web"): 2, ("stalled", "web"): 400,
+      ("working", "web"): 98}),
     (calling(ONE_WORKER), [],
      {("network", "api"): 2, ("network", "cache"): 2, ("network", "db"): 2,
       ("working", "api"): 10, ("working", "cache"): 10, ("waiting", "db"): 300,
