@@ -1,5 +1,8 @@
 #include "sim/output/tiers.h"
 
+#include "sim/base/text.h"
+#include "sim/output/requests.h"
+
 namespace ballast {
 namespace {
 
@@ -14,9 +17,20 @@ ResultRow tier_row(const TierReport& tier, std::uint64_t period_ns) {
   const auto per_second = [&](std::uint64_t count) {
     return quotient_cell(Wide{count} * static_cast<Wide>((1_s).ns), period_ns);
   };
-  const auto latency = [&](Ratio share) {
-    return tier.latencies.count() == 0 ? ResultCell() : ResultCell(tier.latencies.quantile(share));
+  std::vector<std::string> lower_limits;
+  const auto percentile = [&](const std::string& name) -> NamedCell {
+    const Ratio share = percentile_of(name).value();
+    const MetricValue value = tier.latency(share);
+    ResultCell cell = metric_cell(MetricUnit::duration, value.number());
+    if (value.kind == MetricValue::Kind::at_least) {
+      cell.text.insert(0, ">=");
+      lower_limits.push_back(name + "_ns");
+    }
+    if (value.value == failed_latency && tier.ended.answered.count() > 0)
+      cell.text += formatted(" (ok: {})", latency_cell(tier.ended.successes(), name).text);
+    return {name + "_ns", name, cell};
   };
+  const NamedCell p50 = percentile("p50"), p99 = percentile("p99");
   return {{"tier", "tier", tier.group},
           {"requests", tier.requests},
           {"attempts", whole.attempts},
@@ -25,8 +39,11 @@ ResultRow tier_row(const TierReport& tier, std::uint64_t period_ns) {
           {"retry_amplification", "amplification",
            metric_cell(MetricUnit::number, tier.amplification().number())},
           {"max_queue", "max queue", whole.max_queued},
-          {"p50_ns", "p50", latency({1, 2})},
-          {"p99_ns", "p99", latency({99, 100})}};
+          p50,
+          p99,
+          {"p50{outcome:ok}_ns", latency_cell(tier.ended.successes(), "p50")},
+          {"p99{outcome:ok}_ns", latency_cell(tier.ended.successes(), "p99")},
+          {"lower_limits", json_cell(to_json(lower_limits))}};
 }
 
 }  // namespace

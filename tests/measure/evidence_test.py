@@ -274,13 +274,15 @@ class Harm(Case):
 class FiguresOfTables(Case):
     COLUMNS = {"requests": "requests", "attempts": "attempts", "offered_load": "offered_load",
                "goodput": "goodput", "amplification": "retry_amplification",
-               "max_queue": "max_queue", "p50_ns": "p50_ns", "p99_ns": "p99_ns"}
+               "max_queue": "max_queue", "p50_ns": "p50_ns", "p99_ns": "p99_ns",
+               "p50{outcome:ok}_ns": "p50{outcome:ok}_ns",
+               "p99{outcome:ok}_ns": "p99{outcome:ok}_ns"}
 
     def test_each_figure_of_the_table_of_tiers_is_a_metric(self):
         names = ",".join(f"db.{key.removesuffix('_ns')}" for key in self.COLUMNS)
         self.play(TIERS, 0, options=f"--metrics amplification,{names}")
         row = self.summary()["tiers"][1]
-        self.assertEqual(set(row), {"tier", *self.COLUMNS.values()})
+        self.assertEqual(set(row), {"tier", "lower_limits", *self.COLUMNS.values()})
         for key, column in self.COLUMNS.items():
             self.assertAlmostEqual(self.metric(f"db.{key}"), row[column], delta=2e-6)
         self.assertEqual(self.metric("amplification"), self.metric("db.amplification"))
@@ -298,8 +300,28 @@ class FiguresOfTables(Case):
                   faults=[{"at": "2s", "slow_node": {"nodes": "db", "factor": 1000}}])
 
     def test_a_tier_that_no_attempt_reaches_meets_no_limit_on_its_latency(self):
-        for way, code in ("pause", 3), ("crash", 2), ("isolate", 2):
-            self.play(TIERS, code, expect={"db.p99": "<1s"}, faults=[{"at": "2s", way: "db"}])
+        for way in "pause", "crash", "isolate":
+            self.play(TIERS, 3, expect={"db.p99": "<1s"}, faults=[{"at": "2s", way: "db"}])
+            row = self.summary()["tiers"][1]
+            self.assertEqual(row["lower_limits"], ["p50_ns", "p99_ns"] if way == "pause" else [])
+
+    def test_a_refusal_is_no_fast_answer_of_a_tier(self):
+        refusing = {"algorithm": "endpoint",
+                    "config": {"concurrency": 1, "service": "200ms", "queue_limit": 0}}
+        api = {"algorithm": "endpoint", "config": {"async": True, "calls": [{"to": "db"}]}}
+        scenario = TIERS | {"nodes": {"api": api, "db": refusing}}
+        self.play(scenario, 3, expect={"db.p50": "<1ms"})
+        row = self.summary()["tiers"][1]
+        self.assertIsNone(row["p50_ns"])
+        self.assertAlmostEqual(row["p50{outcome:ok}_ns"], 200e6, delta=2e6)
+        self.play(scenario, 0, expect={"db.p50{outcome:ok}": "<210ms"})
+
+    @pytest.mark.needs("raft")
+    def test_a_redirect_to_the_leader_is_no_failure_of_a_tier(self):
+        nodes = {"api": {"algorithm": "endpoint", "config": {"calls": [{"to": "db"}]}, "count": 9},
+                 "db": {"count": 5, "algorithm": "raft"}}
+        self.play({"duration": "2s", "nodes": nodes, "workload": {"arrivals": {"poisson": "30/s"}}},
+                  0, expect={"db.p99": "<100ms"})
 
     def test_the_share_of_open_requests_shows_a_backlog(self):
         self.play(with_workload(WEB, arrivals={"periodic": "200/s"}), 0,

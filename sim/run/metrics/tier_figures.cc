@@ -15,26 +15,6 @@ MetricValue per_second(std::uint64_t count, const MeasuredRun& run) {
                                run.requests.all().requests().throughput.ns);
 }
 
-MetricValue gives_no_answers(const TierReport& tier) {
-  return MetricValue{}.because("tier_gives_no_answers",
-                               formatted("{} has answered nothing", in_quotes(tier.group)));
-}
-
-// A tier that hangs answers nothing slowly. So the percentile of its answers is only a limit if
-// enough attempts have waited for longer than that, or were lost.
-MetricValue tier_latency(const TierReport& tier, Ratio share) {
-  if (tier.latencies.count() == 0) return gives_no_answers(tier);
-  const Duration of_answers = tier.latencies.quantile(share);
-  Histogram all = tier.latencies;
-  all.add(tier.unanswered);
-  const std::uint64_t overdue =
-      tier.lost_attempts + tier.unanswered.count() - tier.unanswered.count_up_to(of_answers);
-  if (overdue <= all.count() - share.of(all.count())) return MetricValue::exact(of_answers);
-  return MetricValue::at_least(all.quantile(share))
-      .because("attempts_unanswered", formatted("{} has left {} unanswered", in_quotes(tier.group),
-                                                counted(overdue, "attempt")));
-}
-
 MetricValue requests_of(const TierReport& tier, const MeasuredRun&) {
   return MetricValue::exact(tier.requests);
 }
@@ -45,7 +25,7 @@ MetricValue offered_load_of(const TierReport& tier, const MeasuredRun& run) {
   return per_second(tier.whole().attempts, run);
 }
 MetricValue goodput_of(const TierReport& tier, const MeasuredRun& run) {
-  return tier.answers ? per_second(tier.whole().good, run) : gives_no_answers(tier);
+  return tier.answers ? per_second(tier.whole().good, run) : tier.no_answers();
 }
 MetricValue amplification_of(const TierReport& tier, const MeasuredRun&) {
   return tier.amplification();
@@ -53,12 +33,8 @@ MetricValue amplification_of(const TierReport& tier, const MeasuredRun&) {
 MetricValue max_queue_of(const TierReport& tier, const MeasuredRun&) {
   return MetricValue::exact(tier.whole().max_queued);
 }
-MetricValue p50_of(const TierReport& tier, const MeasuredRun&) {
-  return tier_latency(tier, {1, 2});
-}
-MetricValue p99_of(const TierReport& tier, const MeasuredRun&) {
-  return tier_latency(tier, {99, 100});
-}
+MetricValue p50_of(const TierReport& tier, const MeasuredRun&) { return tier.latency({1, 2}); }
+MetricValue p99_of(const TierReport& tier, const MeasuredRun&) { return tier.latency({99, 100}); }
 
 // A figure with a selection has a meter of its own.
 template <TierFigure Figure>
@@ -121,10 +97,10 @@ const RegisterTierFigure<max_queue_of> tier_max_queue(
      "The most requests that waited at the nodes of a tier at one time."});
 const RegisterTierFigure<p50_of> tier_p50(
     {"TIER.p50", MetricUnit::duration,
-     "The median time from the arrival of an attempt at a tier to its answer."});
-const RegisterTierFigure<p99_of> tier_p99(
-    {"TIER.p99", MetricUnit::duration,
-     "The 99th percentile of the time from the arrival of an attempt at a tier to its answer."});
+     "The median time from the arrival of an attempt at a tier to its answer. A failed attempt "
+     "ranks above every success."});
+const RegisterTierFigure<p99_of> tier_p99({"TIER.p99", MetricUnit::duration,
+                                           "The 99th percentile of that time."});
 
 }  // namespace
 }  // namespace ballast

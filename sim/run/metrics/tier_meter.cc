@@ -60,7 +60,9 @@ void TierMeter::see(const Occurrence& seen, const World& world) {
   if (seen.what == OccurrenceKind::crashed) {
     const auto lost =
         std::erase_if(unanswered_, [&](const auto& each) { return each.second.node == seen.node; });
-    if (lost > 0) tier_of(seen.node)->report.lost_attempts += lost;
+    if (lost > 0 &&
+        selection_.has_outcome({FailureCause::of(FailureReason::connection_reset), seen.node}))
+      tier_of(seen.node)->report.ended.failed += lost;
     return;
   }
   Tier* own = tier_of(seen.node);
@@ -102,7 +104,9 @@ void TierMeter::track_transit(const Occurrence& seen, const World& world) {
   if (seen.what == OccurrenceKind::held_up) transit->second.due = seen.at;
   if (seen.what != OccurrenceKind::dropped) return;
   // Every tier loses its share of messages at random, which says nothing about its latency.
-  tier_of(transit->second.to)->report.lost_attempts += seen.reason != DropReason::lost;
+  if (seen.reason != DropReason::lost &&
+      selection_.has_outcome({FailureCause::of(FailureReason::timeout), seen.node}))
+    ++tier_of(transit->second.to)->report.ended.failed;
   in_transit_.erase(transit);
 }
 
@@ -128,10 +132,15 @@ void TierMeter::see_answer_sent(Tier& tier, const Occurrence& seen, const World&
   const auto match = std::ranges::max_element(first, last, {}, [&](const auto& each) {
     return std::pair(each.second.path == path, each.second.node == seen.node);
   });
-  const bool is_success = answer.response.outcome == Outcome::ok;
-  if (selection_.has_outcome(is_success ? RequestFailure{} : answer.failure(seen.node)))
-    tier.report.latencies.record(seen.at - match->second.at);
+  const Duration latency = seen.at - match->second.at;
   unanswered_.erase(match);
+  // A redirect to the leader ends nothing: the attempt that follows it counts.
+  if (answer.response.outcome == Outcome::redirect && answer.response.leader) return;
+  if (answer.response.outcome != Outcome::ok) {
+    tier.report.ended.failed += selection_.has_outcome(answer.failure(seen.node));
+  } else if (selection_.has_outcome({})) {
+    tier.report.ended.answered.record(latency);
+  }
 }
 
 void TierMeter::end_interval(const World& world) {

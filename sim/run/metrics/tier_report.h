@@ -7,8 +7,7 @@
 #include <vector>
 
 #include "sim/base/time.h"
-#include "sim/measure/histogram.h"
-#include "sim/protocol/checking/meter.h"
+#include "sim/measure/metric.h"
 
 namespace ballast {
 
@@ -25,18 +24,21 @@ struct TierReport {
   std::string group;
   bool answers = true;         // A balancer in the mode `direct` leaves the answers to its members.
   std::uint64_t requests = 0;  // The attempts had this many different request ids.
-  // Holds the time from the arrival of each attempt to its answer, whether useful or not.
-  Histogram latencies;
+  // A success lasts from the arrival of its attempt to the answer, whether useful or not. An
+  // attempt has failed if it got an error, or was lost to a crash or a cut link.
+  Requests ended;
   // Holds how long each attempt had waited that had no answer at the end, even if it had not
-  // reached the tier's process yet. Other attempts were lost to a crash or a cut link.
+  // reached the tier's process yet.
   Histogram unanswered;
-  std::uint64_t lost_attempts = 0;
   std::vector<TierInterval> intervals;  // They cover the duration without gaps.
 
   // Returns the attempts for each different request.
   MetricValue amplification() const {
     return MetricValue::quotient(MetricUnit::number, whole().attempts, requests);
   }
+  // Returns a percentile of the attempts, among which a failed one ranks above every success.
+  MetricValue latency(Ratio share) const;
+  MetricValue no_answers() const;
   // Sums up the intervals.
   TierInterval whole() const {
     TierInterval sum;
