@@ -22,25 +22,14 @@ WideSigned order_statistic(const Requests& requests, const Metric& metric) {
   return requests.ranked().interpolated(percentile_of(metric.figure()).value_or(Ratio{1, 1}));
 }
 
-// The latency without the warm-up, if the run has measured that.
-std::optional<std::int64_t> steady_value(const RunRow& run, const Metric& metric) {
-  constexpr auto names = enumerators(LatencyStatistic{});
-  const auto index =
-      static_cast<std::size_t>(std::ranges::find(names, metric.name) - names.begin());
-  return index < run.steady_latencies.size() ? run.steady_latencies[index] : std::nullopt;
-}
-
 // Returns a value for each of a variant's runs. Unless the metric is an order statistic, their mean
 // is the variant's value.
-std::vector<WideSigned> values_by_seed(const Runs& runs, const Metric& metric, std::size_t index,
-                                       bool is_steady) {
+std::vector<WideSigned> values_by_seed(const Runs& runs, const Metric& metric, std::size_t index) {
   std::vector<WideSigned> values;
   std::vector<Quotient> parts;
   for (const RunRow* run : runs) {
     const MetricTotals& own = run->totals.metrics;
-    if (is_steady) {
-      values.push_back(*steady_value(*run, metric));
-    } else if (metric.is_order_statistic()) {
+    if (metric.is_order_statistic()) {
       values.push_back(order_statistic(own.requests_of(metric), metric));
     } else {
       const std::vector<Quotient> weighty = own.runs.parts(index);
@@ -84,27 +73,23 @@ MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t ind
     if (result.values.back().runs > 0) valued.push_back(result.values.size() - 1);
   }
   if (valued.empty()) return result;
-  bool is_steady = all.without_warmup;
   std::vector<Runs> common(valued.size());
   for (std::size_t seed = 0; seed < cells[0]->rows.size(); ++seed) {
     const auto has_value = [&](std::size_t v) {
       return cells[v]->rows[seed]->totals.metrics.runs.runs(index) > 0;
     };
-    for (const MeasuredCell* each : cells)
-      is_steady = is_steady && steady_value(*each->rows[seed], metric);
     if (!std::ranges::all_of(valued, has_value)) continue;
     for (std::size_t i = 0; i < valued.size(); ++i)
       common[i].push_back(cells[valued[i]]->rows[seed]);
   }
-  const bool is_pooled_order = metric.is_order_statistic() && !is_steady;
   std::vector<std::vector<WideSigned>> paired;
   std::vector<WideSigned> fine(all.variants.size());
   for (std::size_t i = 0; i < valued.size(); ++i) {
     const std::size_t v = valued[i];
-    paired.push_back(values_by_seed(common[i], metric, index, is_steady));
-    if (is_steady) result.values[v] = estimate_mean(paired[i], all.confidence);
-    fine[v] = is_pooled_order ? order_statistic(all.variants[v].metrics.requests_of(metric), metric)
-                              : result.values[v].value;
+    paired.push_back(values_by_seed(common[i], metric, index));
+    fine[v] = metric.is_order_statistic()
+                  ? order_statistic(all.variants[v].metrics.requests_of(metric), metric)
+                  : result.values[v].value;
   }
   const auto best = std::ranges::min_element(valued, {}, [&](std::size_t v) {
     return std::pair(all.variants[v].violated > 0, metric.higher_is_better ? -fine[v] : fine[v]);
@@ -123,7 +108,7 @@ MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t ind
       use_pooled_difference(
           (has_failed(pair.a) - has_failed(pair.b)) * (WideSigned{failed_latency} << fine_bits),
           pair);
-    } else if (is_pooled_order) {
+    } else if (metric.is_order_statistic()) {
       use_pooled_difference(fine[pair.a] - fine[pair.b], pair);
     }
     doubt_limits(result, pair);
@@ -176,17 +161,11 @@ PairedComparison compare_cells(const std::vector<const MeasuredCell*>& cells,
                                std::span<const Metric> metrics, Ratio confidence) {
   PairedComparison result;
   result.confidence = result.test_confidence = confidence;
-  result.without_warmup = !cells[0]->rows.empty();
   for (const MeasuredCell* cell : cells) {
     result.variants.push_back(cell->totals);
-    const bool has_failures = cell->totals.metrics.requests.failed > 0;
-    if (has_failures) result.test_confidence = for_all(confidence, 2);
-    for (std::size_t seed = 0; seed < cell->rows.size(); ++seed) {
-      const RunRow& run = *cell->rows[seed];
-      // `statistics` detects its warm-up from answered requests only.
-      result.without_warmup &= !run.steady_latencies.empty() && !has_failures;
-      result.same_jobs &= same_jobs(run.jobs, cells[0]->rows[seed]->jobs);
-    }
+    if (cell->totals.metrics.requests.failed > 0) result.test_confidence = for_all(confidence, 2);
+    for (std::size_t seed = 0; seed < cell->rows.size(); ++seed)
+      result.same_jobs &= same_jobs(cell->rows[seed]->jobs, cells[0]->rows[seed]->jobs);
   }
   for (std::size_t k = 0; k < metrics.size(); ++k)
     result.metrics.push_back(compare_metric(metrics, k, cells, result));

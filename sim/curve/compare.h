@@ -34,8 +34,7 @@ struct PairedComparison {
   Ratio test_confidence;  // This is higher if failed requests give a second chance to win.
   std::vector<CellTotals> variants;
   std::vector<MetricComparison> metrics;
-  bool without_warmup = true;  // The latencies that `statistics` measures omit the warm-up.
-  bool same_jobs = true;       // All variants got the same requests at the same times.
+  bool same_jobs = true;  // All variants got the same requests at the same times.
 
   // REQUIRES that the metric was compared.
   const MetricComparison& of(std::string_view metric) const;

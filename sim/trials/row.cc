@@ -157,9 +157,6 @@ RunRow row_of(const Scenario& scenario, const RunOutcome& outcome, std::span<con
   count_goals(outcome, row.totals);
   count_doubts(scenario, outcome, metrics, row);
   row.totals.metrics.add(metrics, outcome.metrics, place.index_of_seed);
-  if (!outcome.statistics) return row;
-  for (const std::optional<Estimate>& each : outcome.statistics->estimates)
-    row.steady_latencies.push_back(each ? std::optional(each->mean) : std::nullopt);
   return row;
 }
 

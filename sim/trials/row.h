@@ -38,8 +38,6 @@ struct RunRow : ExampleRun {
   std::string fault_kinds;
   std::string known_as;  // See Violation::known_as.
   CellTotals totals;     // These are the totals of this run alone.
-  // A scenario with `statistics` has these, as in StatisticsReport::estimates.
-  std::vector<std::optional<std::int64_t>> steady_latencies;
   // The n-th element is a fingerprint of the first 2^n requests, if the command compares them.
   std::vector<std::uint64_t> jobs;
   LoadFigures load;
@@ -51,11 +49,10 @@ struct RunRow : ExampleRun {
 
   static constexpr auto fields =
       ExampleRun::fields +
-      Fields{
-          field("verdict", &RunRow::verdict), field("property", &RunRow::property),
-          field("how", &RunRow::fault_kinds), field("known_as", &RunRow::known_as),
-          field("totals", &RunRow::totals),   field("steady_latencies", &RunRow::steady_latencies),
-          field("jobs", &RunRow::jobs),       field("load", &RunRow::load)};
+      Fields{field("verdict", &RunRow::verdict), field("property", &RunRow::property),
+             field("how", &RunRow::fault_kinds), field("known_as", &RunRow::known_as),
+             field("totals", &RunRow::totals),   field("jobs", &RunRow::jobs),
+             field("load", &RunRow::load)};
 };
 
 // Identifies a run among those of its command.

@@ -31,7 +31,8 @@ bool depends_on_duration(const Requirement& bound) {
 
 bool has_steady_state(const CellPlan& cell) {
   const Scenario& s = cell.scenario;
-  if (cell.profile || !cycle_of(s) || s.statistics || s.budget.duration_events ||
+  const bool ends_itself = s.statistics && (s.statistics->precision || s.statistics->max_requests);
+  if (cell.profile || !cycle_of(s) || ends_itself || s.budget.duration_events ||
       s.client_count() == 0 || !s.all_have(Ability::simulated_capacity) ||
       !s.all_have(Ability::cheap_experiments))
     return false;

@@ -155,16 +155,15 @@ SeedList seeds_for(const Arguments& arguments, std::uint64_t usual, const Compar
   return seeds;
 }
 
-void describe_method(const ComparisonSetup& setup, bool without_warmup, Result& result) {
+void describe_method(const ComparisonSetup& setup, Result& result) {
   const CellSpec& first = setup.grid.plans.front().spec;
   const auto has_same_span = [&](const CellPlan& each) { return each.spec.length == first.length; };
   result.title = first.name;
-  result.method = formatted("seeds {}, {} intervals of {}{}", setup.seeds.text(),
-                            percent_text(setup.confidence),
-                            std::ranges::all_of(setup.grid.plans, has_same_span) ? span_text(first)
-                            : first.warmup ? "the steady state"
-                                           : "the whole runs",
-                            without_warmup ? ", without the warm-up" : "");
+  result.method =
+      formatted("seeds {}, {} intervals of {}", setup.seeds.text(), percent_text(setup.confidence),
+                std::ranges::all_of(setup.grid.plans, has_same_span) ? span_text(first)
+                : first.warmup                                       ? "the steady state"
+                                                                     : "the whole runs");
   result.data.push_back({"seeds", setup.seeds.text()});
   std::vector<ResultRow>& values = result.tables.front().rows;
   for (std::size_t v = 0; v < values.size(); ++v)
@@ -179,7 +178,7 @@ ExitCode compare_values(const ComparisonSetup& setup, Trials& trials, Result& re
   std::size_t best = 0;
   std::tie(result, best) = comparison_result(grid.axes.front(), compared, setup.asked);
   if (grid.has_real) result.headline = agreement(grid.axes.front(), compared);
-  describe_method(setup, compared.without_warmup, result);
+  describe_method(setup, result);
   note_reordering(grid, trials, result);
   warn_of_scenarios(grid, compared.variants, result);
   ExitCode code = ExitCode::held;
@@ -210,7 +209,7 @@ ExitCode choose_setting(const ComparisonSetup& setup, const ChoiceQuestion& ques
                         Trials& trials, Result& result) {
   const Choice choice = choose(setup.grid.plans, question, setup.seeds, trials);
   result = choice_result(setup.grid, question, choice);
-  describe_method(setup, choice.settings.front().first.without_warmup, result);
+  describe_method(setup, result);
   std::vector<CellTotals> totals;
   for (const Choice::Setting& each : choice.settings) totals.push_back(each.first.variants[0]);
   warn_of_scenarios(setup.grid, totals, result);

@@ -347,7 +347,6 @@ std::pair<Result, std::size_t> comparison_result(const GridAxis& axis,
                          {"path", axis.path},
                          {"confidence", json_cell(to_json(compared.confidence))},
                          {"same_jobs", compared.same_jobs},
-                         {"without_warmup", compared.without_warmup},
                          {"asked_metrics", json_cell(to_json(shown))}}};
   return {std::move(result), best};
 }
