@@ -9,10 +9,8 @@ namespace {
 // The picture has points near these percents of the capacity, and in overload.
 constexpr std::uint64_t light_percents[] = {5, 25, 50, 65, 80};
 constexpr std::uint64_t overload_percents[] = {130, 300};
-// Above this percent of the capacity, the line is nearly vertical, and any latency is precise
-// enough.
-constexpr std::uint64_t steep_percent = 91;
-// From this percent on, the search has kept just those loads whose runs happened to stay calm.
+// From this percent of the capacity on, the search has kept just those loads whose runs happened to
+// stay calm. So their latencies are only lower limits, and longer runs would not sharpen them.
 constexpr std::uint64_t lucky_percent = 90;
 // A guess is trusted up to this factor beyond a load that was measured.
 constexpr std::uint64_t max_guess_factor = 16;
@@ -334,10 +332,10 @@ bool add_points(LoadCells& cells, const CapacitySearch& search) {
 std::vector<OfferedLoad> vague_loads(const LoadCells& cells, const CapacitySearch& search) {
   const std::optional<Rung> limit = search.bracket().last_true;
   if (!limit) return {};
-  const std::uint64_t steep = search.at(*limit).point.throughput * steep_percent / 100;
+  const std::uint64_t lucky = search.at(*limit).point.throughput * lucky_percent / 100;
   std::vector<OfferedLoad> vague = cells.vague_loads(search.load_at(*limit));
   std::erase_if(vague, [&](OfferedLoad load) {
-    return cells.at(load).point.throughput > steep && cells.at(load).effort > LoadCells::one_run;
+    return cells.at(load).point.throughput >= lucky && cells.at(load).effort > LoadCells::one_run;
   });
   return vague;
 }

@@ -197,9 +197,21 @@ class Builder final : public JsonHandler {
     return true;
   }
   static bool can_start(Value::Kind kind, char c) {
-    // These are the possible first characters, by Value::Kind.
-    constexpr std::array<std::string_view, 6> firsts{"n", "tf", "-0123456789", "\"", "[", "{"};
-    return firsts[std::to_underlying(kind)].contains(c);
+    switch (kind) {
+      case Value::Kind::null:
+        return c == 'n';
+      case Value::Kind::boolean:
+        return c == 't' || c == 'f';
+      case Value::Kind::number:
+        return c == '-' || (c >= '0' && c <= '9');
+      case Value::Kind::string:
+        return c == '"';
+      case Value::Kind::array:
+        return c == '[';
+      case Value::Kind::object:
+        break;
+    }
+    return c == '{';
   }
   void report_duplicates(Value& object);
   unsigned byte_at(std::size_t offset) const { return static_cast<unsigned char>(text_[offset]); }

@@ -19,19 +19,21 @@
 namespace ballast {
 namespace {
 
-// The unit of a range of durations. People write these in any unit of time.
-constexpr std::string_view time_unit = "ns";
-
 // Values are stored as integers: nanoseconds, hundredths of a percent or of 1/s, or plain numbers.
+enum class RangeUnit : std::uint8_t { number, percent, rate, duration };
+
+std::string_view suffix_of(RangeUnit unit) { return unit == RangeUnit::rate ? "/s" : "%"; }
+
 struct Range {
   std::string path;
-  std::string_view unit;  // time_unit, "%", "/s", or empty
+  RangeUnit unit = RangeUnit::number;
   std::int64_t low = 0;
   std::int64_t high = 0;
 
   std::string text(std::int64_t value) const {
-    if (unit == time_unit) return to_text(Duration{value});
-    return fixed_point(value, unit.empty() ? 0 : 2).append(unit);
+    if (unit == RangeUnit::duration) return to_text(Duration{value});
+    if (unit == RangeUnit::number) return std::to_string(value);
+    return fixed_point(value, 2).append(suffix_of(unit));
   }
 };
 
@@ -43,13 +45,14 @@ std::optional<std::int64_t> parse_whole(std::string_view text) {
   return is_valid ? std::optional(number) : std::nullopt;
 }
 
-std::optional<std::int64_t> in_unit(std::string_view text, std::string_view unit) {
+std::optional<std::int64_t> in_unit(std::string_view text, RangeUnit unit) {
   // Zero needs no unit.
-  if (unit.empty() || text == "0") return parse_whole(text);
-  if (unit == time_unit)
+  if (unit == RangeUnit::number || text == "0") return parse_whole(text);
+  if (unit == RangeUnit::duration)
     return parse_duration(text).value.transform([](Duration d) { return d.ns; });
-  if (!text.ends_with(unit)) return std::nullopt;
-  const Parsed<Ratio> parsed = parse_ratio(text.substr(0, text.size() - unit.size()));
+  const std::string_view suffix = suffix_of(unit);
+  if (!text.ends_with(suffix)) return std::nullopt;
+  const Parsed<Ratio> parsed = parse_ratio(text.substr(0, text.size() - suffix.size()));
   if (!parsed.value || parsed.value->numerator >> 55 != 0) return std::nullopt;
   const Wide hundredths = Wide{parsed.value->numerator} * 100;
   if (hundredths % parsed.value->denominator != 0) return std::nullopt;
@@ -61,7 +64,8 @@ Range parse_range(const std::string& text) {
   std::string_view rest = text;
   const std::string path(take_until(rest, '='));
   const std::string_view low = take_until(rest, ':');
-  for (const std::string_view unit : std::array<std::string_view, 4>{"", "%", "/s", time_unit}) {
+  for (const RangeUnit unit :
+       {RangeUnit::number, RangeUnit::percent, RangeUnit::rate, RangeUnit::duration}) {
     const std::optional<std::int64_t> from = in_unit(low, unit), to = in_unit(rest, unit);
     if (!path.empty() && from && to && *from < *to) return {path, unit, *from, *to};
   }

@@ -42,10 +42,11 @@ void add_packages_of_scripts(std::string_view text, const std::filesystem::path&
                              SoftwareNeeds& needs) {
   constexpr std::size_t longest_script = 1 << 20;
   for (const std::string_view path : tokens_of(text, std::string(name_characters) + '/')) {
-    if (std::error_code ignored; !std::filesystem::is_regular_file(directory / path, ignored))
+    if (std::error_code ignored;
+        path.starts_with('/') || !std::filesystem::is_regular_file(directory / path, ignored))
       continue;
     const FileText script = read_file(directory / path, longest_script);
-    if (!path.starts_with('/') && !script.text.contains('\0')) add_packages(script.text, needs);
+    if (!script.text.contains('\0')) add_packages(script.text, needs);
   }
 }
 

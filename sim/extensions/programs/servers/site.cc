@@ -69,8 +69,8 @@ std::vector<std::string> commands_of_versions(const Launch& launch) {
 std::map<std::string, std::string> files_with_code(const Launch& launch) {
   std::map<std::string, std::string> texts;
   if (launch.server.empty()) return texts;
-  const bool is_known = std::ranges::none_of(commands_of(launch), [](const std::string& command) {
-    return !is_known_server(server_name({command}));
+  const bool is_known = std::ranges::all_of(commands_of(launch), [](const std::string& command) {
+    return is_known_server(server_name({command}));
   });
   for (const ServerSpec spec = server_of(launch);
        const auto& [path, lines, at] : spec.files.members) {
