@@ -13,4 +13,8 @@ WorkMeter::WorkMeter() : units_before_(units_of_thread) {}
 
 std::uint64_t WorkMeter::units() const { return units_of_thread - units_before_; }
 
+UncountedWork::UncountedWork() : units_before_(units_of_thread) {}
+
+UncountedWork::~UncountedWork() { units_of_thread = units_before_; }
+
 }  // namespace ballast

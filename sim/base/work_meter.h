@@ -23,4 +23,16 @@ class WorkMeter {
   std::uint64_t units_before_;
 };
 
+// The work of this thread does not count while such an object lives. A cache is filled under one.
+class UncountedWork {
+ public:
+  UncountedWork();
+  UncountedWork(const UncountedWork&) = delete;
+  UncountedWork& operator=(const UncountedWork&) = delete;
+  ~UncountedWork();
+
+ private:
+  std::uint64_t units_before_;
+};
+
 }  // namespace ballast

@@ -156,13 +156,13 @@ void ProgressLine::erase() {
 RunCounter::RunCounter(std::string activity)
     : activity_(std::move(activity)), begun_(wall_milliseconds()) {}
 
-void RunCounter::count() {
+void RunCounter::count(std::string_view total) {
   const std::lock_guard lock(mutex_);
   ++runs_;
   const std::uint64_t milliseconds = wall_milliseconds() - begun_;
   if (!line_.is_due(milliseconds)) return;
-  line_.show(above_ +
-             formatted("{}: {} in {} s", activity_, counted(runs_, "run"), milliseconds / 1000));
+  line_.show(above_ + formatted("{}: {} in {} s{}{}", activity_, counted(runs_, "run"),
+                                milliseconds / 1000, total.empty() ? "" : ", ", total));
 }
 
 void RunCounter::show_above(std::string lines) {

@@ -67,7 +67,8 @@ class ProgressLine {
 class RunCounter {
  public:
   explicit RunCounter(std::string activity);
-  void count();
+  // `total` says how far the search has come, if that is known: "60 % of its budget".
+  void count(std::string_view total = {});
   // A terminal shows these lines above the count from now on. Each ends with a newline.
   void show_above(std::string lines);
   void erase() { line_.erase(); }

@@ -284,37 +284,68 @@ Scenario alone(Scenario scenario, const Baseline& baseline) {
   return scenario;
 }
 
-// If the nodes do not recover, the runs of restarts will show why. Their first start stands in.
-void measure_restarts(const Scenario& scenario, const Profile& profile, Baseline& baseline) {
-  const RestartTimes of_first_start{baseline.first_answer_at, baseline.median_latency,
-                                    baseline.first_answer_at - Time{}};
-  baseline.restart_times = measure_restart(scenario, baseline).value_or(of_first_start);
-  if (baseline.store_group &&
-      may_run_alone(scenario, profile, scenario.groups[*baseline.store_group]))
-    baseline.restart_times_alone = measure_restart(alone(scenario, baseline), baseline);
-}
-
-Baseline measure_baseline(Scenario scenario, const Profile& profile) {
-  Baseline baseline;
+// The result must not depend on which seed of a sweep asks first. Neither may a cut or a budget
+// change the faults that a seed draws.
+Scenario for_trial_run(Scenario scenario, std::optional<KeptDisks> kept_disks) {
   start_clients_at_once(scenario);
-  if (!may_be_shortened(scenario) || !scenario.faults.empty() || scenario.workload->final_reads)
-    return baseline;
-  const bool may_draw_dense_runs =
-                 !profile.dense_share.is_zero() && scenario.all_have(Ability::instant_start),
-             may_write_keys_once = !profile.write_once_share.is_zero();
-  if (!may_draw_dense_runs && !may_write_keys_once && profile.event_cap_share.is_zero() &&
-      profile.episode_share.is_zero() && profile.restart_share.is_zero())
-    return baseline;
-  scenario.seed = 1;  // The result must not depend on which seed of a sweep asks first.
+  scenario.kept_disks = std::move(kept_disks);
+  scenario.seed = 1;
+  scenario.faults.clear();
   scenario.expect.reset();
   scenario.check.drop_later_phases();
-  // Neither a cut nor a budget may change the faults that a seed draws.
   scenario.until.reset();
-  scenario.workload->measure_from.reset();
+  if (scenario.workload) scenario.workload->measure_from.reset();
   scenario.budget.events = max_baseline_events;
   scenario.budget.megabytes = std::max(scenario.budget.megabytes, BudgetSpec{}.megabytes);
+  scenario.budget.work.reset();
+  return scenario;
+}
+
+bool has_served(const Scenario& scenario, const RunOutcome& outcome) {
+  return outcome.violations.empty() &&
+         !std::ranges::contains(outcome.reasons, "wrong_setting", &Note::code) &&
+         (!scenario.workload || outcome.operations.ok > 0);
+}
+
+// If the nodes do not recover, the runs of restarts will show why. Their first start stands in.
+RestartBaseline measure_restarts(const Scenario& original, const Profile& profile,
+                                 const Baseline& baseline) {
+  const Scenario scenario = for_trial_run(original, baseline.kept_disks);
+  const RestartTimes of_first_start{baseline.first_answer_at, baseline.median_latency,
+                                    baseline.first_answer_at - Time{}};
+  RestartBaseline restarts{measure_restart(scenario, baseline).value_or(of_first_start), {}};
+  if (baseline.store_group &&
+      may_run_alone(scenario, profile, scenario.groups[*baseline.store_group]))
+    restarts.times_alone = measure_restart(alone(scenario, baseline), baseline);
+  return restarts;
+}
+
+using Activity = std::atomic<const char*>;
+
+Baseline measure_baseline(const Scenario& original, const Profile& profile, Activity& activity) {
+  Baseline baseline;
+  activity = "trying a restart of the servers";
+  const bool may_draw_dense_runs =
+                 !profile.dense_share.is_zero() && original.all_have(Ability::instant_start),
+             may_write_keys_once = !profile.write_once_share.is_zero();
+  const bool needs_figures = may_draw_dense_runs || may_write_keys_once ||
+                             !profile.event_cap_share.is_zero() ||
+                             !profile.episode_share.is_zero() || !profile.restart_share.is_zero();
+  if (!may_be_shortened(original) || !original.faults.empty() || original.workload->final_reads ||
+      !needs_figures) {
+    baseline.kept_disks = tested_kept_disks(original);
+    return baseline;
+  }
+  Scenario scenario = for_trial_run(original, programs().disks_worth_keeping(original));
+  activity = "a trial run without faults";
   BaselineRecorder recorder(scenario);
-  const RunOutcome outcome = run(scenario, baseline_demands(scenario), {.recorder = &recorder});
+  RunOutcome outcome = run(scenario, baseline_demands(scenario), {.recorder = &recorder});
+  if (scenario.kept_disks && !has_served(scenario, outcome)) {
+    scenario.kept_disks.reset();
+    recorder = BaselineRecorder(scenario);
+    outcome = run(scenario, baseline_demands(scenario), {.recorder = &recorder});
+  }
+  baseline.kept_disks = scenario.kept_disks;
   if (!outcome.violations.empty() || !recorder.first_answer_at) return baseline;
   const Ratio extrapolation{static_cast<std::uint64_t>(scenario.duration.ns),
                             static_cast<std::uint64_t>(outcome.ended.ns) + 1};
@@ -337,7 +368,6 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
   const std::vector<Store> stores = stores_of(scenario);
   if (stores.size() == 1 && stores[0].groups[0]->count <= max_store_nodes)
     baseline.store_group = stores[0].groups[0] - scenario.groups.data();
-  if (allows_restart_runs(profile, baseline)) measure_restarts(scenario, profile, baseline);
   if (!baseline.store_group) return baseline;
   const NodeGroup& store = scenario.groups[*baseline.store_group];
   baseline.min_store_nodes = may_draw_dense_runs && works_with_three_nodes(scenario)
@@ -350,6 +380,7 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
     return baseline;
   if (workload.operations.read == 0 || workload.operations.write + workload.operations.append == 0)
     return baseline;
+  activity = "a trial run with further keys";
   baseline.supports_fresh_keys =
       workload.has_fresh_keys() || stores_keys_independently(scenario, baseline);
   if (!baseline.supports_fresh_keys) {
@@ -364,8 +395,21 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
 
 const Baseline& BaselineRuns::of(const Scenario& scenario, const Profile& profile) const {
   const std::scoped_lock lock(shared_->mutex);
-  if (!shared_->baseline) shared_->baseline = measure_baseline(scenario, profile);
+  if (!shared_->baseline)
+    shared_->baseline = measure_baseline(scenario, profile, shared_->activity);
+  shared_->activity = nullptr;
   return *shared_->baseline;
+}
+
+const RestartBaseline& BaselineRuns::restarts(const Scenario& scenario,
+                                              const Profile& profile) const {
+  const Baseline& baseline = of(scenario, profile);
+  const std::scoped_lock lock(shared_->mutex);
+  if (shared_->restarts) return *shared_->restarts;
+  shared_->activity = "trial runs with a restart";
+  shared_->restarts = measure_restarts(scenario, profile, baseline);
+  shared_->activity = nullptr;
+  return *shared_->restarts;
 }
 
 const RunMix& BaselineRuns::mix(const Scenario& scenario, const Profile& profile,
@@ -376,12 +420,12 @@ const RunMix& BaselineRuns::mix(const Scenario& scenario, const Profile& profile
   return *shared_->mix;
 }
 
-bool shrink_store(Scenario& scenario, const Baseline& baseline) {
-  if (!baseline.restart_times_alone) return false;
+bool shrink_store(Scenario& scenario, const Baseline& baseline, const RestartBaseline& restarts) {
+  if (!restarts.times_alone) return false;
   Scenario smaller = alone(scenario, baseline);
   if (scenario.groups[*baseline.store_group].count > 1) {
     constexpr std::int64_t trial_requests = 40;
-    const RestartTimes& times = *baseline.restart_times_alone;
+    const RestartTimes& times = *restarts.times_alone;
     Scenario trial = smaller;
     trial.seed = 1;  // The baseline has measured the time of the first answer with this seed.
     trial.expect.reset();
@@ -395,6 +439,22 @@ bool shrink_store(Scenario& scenario, const Baseline& baseline) {
   }
   scenario = std::move(smaller);
   return true;
+}
+
+std::optional<KeptDisks> tested_kept_disks(const Scenario& scenario) {
+  const std::optional<KeptDisks> kept = programs().disks_worth_keeping(scenario);
+  if (!kept) return std::nullopt;
+  const Scenario trial = for_trial_run(scenario, kept);
+  return has_served(trial, run(trial, baseline_demands(trial))) ? kept : std::nullopt;
+}
+
+bool attacks_first_start(const Scenario& scenario) {
+  const Time ready =
+      Time{} + (scenario.workload ? scenario.workload->earliest_start() : Duration{});
+  return std::ranges::any_of(scenario.faults, [&](const Fault& fault) {
+    return fault.action.is<Wipe>() ||
+           (fault.at < ready && properties_of(fault.action).hits_machine);
+  });
 }
 
 void start_clients_at_once(Scenario& scenario) {

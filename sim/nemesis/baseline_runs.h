@@ -2,6 +2,7 @@
 // show which changes to the scenario its code tolerates.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -21,8 +22,17 @@ struct RestartTimes {
   Duration recovery_time;  // It lasts from a kill of all nodes with files to the next success.
 };
 
+struct RestartBaseline {
+  RestartTimes times;
+  // This is set if the store was seen to work with one node and one client.
+  std::optional<RestartTimes> times_alone;
+};
+
 // What short runs without random faults have shown about a scenario.
 struct Baseline {
+  // This is set if the servers gain by it, and serve their clients from those disks.
+  std::optional<KeptDisks> kept_disks;
+
   // These two are extrapolated to the scenario's whole duration. They are 0 if the profile needs no
   // baseline, if the scenario must stay as it is, or if it fails even without faults. The other
   // fields are then unknown too.
@@ -42,10 +52,8 @@ struct Baseline {
   // It has also written these types, or these kinds of files, after its first answer. So a fault
   // can expect more of them.
   std::vector<std::string> steady_record_kinds;
-  // This indexes the groups that have written files, and are not spared. If there are any, and the
-  // profile has runs of restarts, `restart_times` is known.
+  // This indexes the groups that have written files, and are not spared.
   std::vector<std::size_t> groups_with_files;
-  RestartTimes restart_times;
 
   // Indexes the group that keeps the clients' data. It is empty unless there is exactly one store,
   // and a small one. The fields below are valid only if it is set.
@@ -60,8 +68,6 @@ struct Baseline {
   // `why_no_fresh_keys` has a note for the user.
   bool supports_fresh_keys = false;
   std::string why_no_fresh_keys;
-  // This is set if the store was seen to work with one node and one client.
-  std::optional<RestartTimes> restart_times_alone;
 };
 
 // Makes the runs once, when they are first needed. Threads and copies may share the result.
@@ -69,6 +75,12 @@ class BaselineRuns {
  public:
   // REQUIRES the same arguments in every call, apart from the seed.
   const Baseline& of(const Scenario& scenario, const Profile& profile) const;
+
+  // Only a run of restarts needs these. The requirement is that of `of`, and that some group has
+  // files.
+  const RestartBaseline& restarts(const Scenario& scenario, const Profile& profile) const;
+  // Names the run under way, for a line of progress, or is null.
+  const char* activity() const { return shared_->activity; }
 
   // Calls `estimate` once, and keeps its result. The requirement is that of `of`.
   using MixEstimator = RunMix (*)(const Scenario&, const Profile&, const Baseline&);
@@ -78,7 +90,9 @@ class BaselineRuns {
   struct Shared {
     std::mutex mutex;
     std::optional<Baseline> baseline;
+    std::optional<RestartBaseline> restarts;
     std::optional<RunMix> mix;
+    std::atomic<const char*> activity = nullptr;
   };
   std::shared_ptr<Shared> shared_ = std::make_shared<Shared>();
 };
@@ -86,7 +100,12 @@ class BaselineRuns {
 // Leaves the store one node and one client, if the baseline allows that and a short run shows that
 // the scenario's present options do too. A drawn option may ask for a replica, for example. Returns
 // whether it has done so.
-bool shrink_store(Scenario& scenario, const Baseline& baseline);
+bool shrink_store(Scenario& scenario, const Baseline& baseline, const RestartBaseline& restarts);
+
+// Returns what Baseline::kept_disks would be, without the other trial runs.
+std::optional<KeptDisks> tested_kept_disks(const Scenario& scenario);
+// Whether a fault needs the first start: it hits a machine before the workload begins, or wipes it.
+bool attacks_first_start(const Scenario& scenario);
 
 // Random faults look for bugs, and judge no bound. So by default their clients also meet the first
 // election.

@@ -461,11 +461,13 @@ void draw_wide_run(Scenario& scenario, const Profile& profile, const Baseline& b
   }
 }
 
+// Only a run of restarts needs `restarts`.
 Scenario draw_run(Scenario scenario, const Profile& profile, const Baseline& baseline,
-                  RunStyle style, std::uint64_t seed) {
+                  RunStyle style, std::uint64_t seed, const RestartBaseline* restarts = nullptr) {
   Stream random = swarm_stream(seed, SwarmStream::run_kind);
   scenario.seed = seed;
   scenario.has_random_faults = true;
+  scenario.kept_disks = baseline.kept_disks;
   start_clients_at_once(scenario);
   scenario.has_fixed_keys |= scenario.check.linearizable && (profile.write_once_share.is_zero() ||
                                                              !pins_allow_fresh_keys(scenario) ||
@@ -474,7 +476,7 @@ Scenario draw_run(Scenario scenario, const Profile& profile, const Baseline& bas
   if (style == RunStyle::dense) {
     draw_dense_run(scenario, profile, baseline, random);
   } else if (style == RunStyle::restarts) {
-    draw_restart_run(scenario, profile, baseline,
+    draw_restart_run(scenario, profile, baseline, *restarts,
                      !scenario.has_template() && !scenario.has_pinned_clients() &&
                          pinned_against_dense_runs(scenario).empty());
   } else {
@@ -641,7 +643,12 @@ RunStyle style_of_run(const Scenario& original, const Profile& profile, std::uin
 Scenario with_random_faults(const Scenario& original, const Profile& profile, std::uint64_t seed,
                             const BaselineRuns& baseline_runs) {
   const RunStyle style = style_of_run(original, profile, seed, baseline_runs);
-  Scenario scenario = draw_run(original, profile, baseline_runs.of(original, profile), style, seed);
+  Scenario scenario =
+      draw_run(original, profile, baseline_runs.of(original, profile), style, seed,
+               style == RunStyle::restarts ? &baseline_runs.restarts(original, profile) : nullptr);
+  if (seed % StartupOdds::seeds_per_first_start == 0 || attacks_first_start(scenario))
+    scenario.kept_disks.reset();
+  if (original.is_pinned("kept_disks")) scenario.kept_disks = original.kept_disks;
   if (!scenario.workload && profile.liveness > 0 &&
       scenario.groups.front().algorithm->operations.empty()) {
     add_quiet_period(scenario, original.faults.size(), RunLengthLimits::quiet_period_in_timeouts);

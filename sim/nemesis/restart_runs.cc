@@ -244,7 +244,7 @@ bool allows_restart_runs(const Profile& profile, const Baseline& baseline) {
 }
 
 void draw_restart_run(Scenario& scenario, const Profile& profile, const Baseline& baseline,
-                      bool may_set_pace) {
+                      const RestartBaseline& restarts, bool may_set_pace) {
   SIM_ASSERT(allows_restart_runs(profile, baseline), "a run of restarts has a group with files");
   Stream random(scenario.seed, Purpose::swarm, static_cast<std::uint64_t>(SwarmStream::restarts));
   const std::size_t index = choose_group(baseline, random);
@@ -259,9 +259,10 @@ void draw_restart_run(Scenario& scenario, const Profile& profile, const Baseline
   if (!profile.vary_options.is_zero()) vary_options(scenario, random);
 
   // Only a minority may be damaged, so such a run keeps its cluster.
-  RestartTimes times = baseline.restart_times;
-  if (index == baseline.store_group && !plan.damages_files && shrink_store(scenario, baseline))
-    times = *baseline.restart_times_alone;
+  RestartTimes times = restarts.times;
+  if (index == baseline.store_group && !plan.damages_files &&
+      shrink_store(scenario, baseline, restarts))
+    times = *restarts.times_alone;
   plan.nodes = scenario.node_groups()[index].nodes;
   plan.start = times.first_answer_at;
   plan.recovery_time = times.recovery_time;

@@ -21,6 +21,6 @@ bool allows_restart_runs(const Profile& profile, const Baseline& baseline);
 // the clients' pace; otherwise it fits the restarts into the scenario's own. It may make a short
 // trial run. REQUIRES allows_restart_runs().
 void draw_restart_run(Scenario& scenario, const Profile& profile, const Baseline& baseline,
-                      bool may_set_pace);
+                      const RestartBaseline& restarts, bool may_set_pace);
 
 }  // namespace ballast

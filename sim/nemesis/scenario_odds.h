@@ -174,6 +174,8 @@ struct RunCostSamples {
 // Real servers need time to start, and the faults usually wait for them. But first starts have bugs
 // too, so some runs strike earlier, and crash a server during its first syncs.
 struct StartupOdds {
+  // A restart may sync what the first start has left unsynced, so some runs get no kept disks.
+  static constexpr std::uint64_t seeds_per_first_start = 10;
   static constexpr Ratio early_faults{1, 6};
   // The crash comes within this many mean flush times, plus a margin for disks that take no time.
   static constexpr std::uint64_t crash_window_syncs = 24;

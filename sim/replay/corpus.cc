@@ -23,9 +23,10 @@ bool is_canary(const Repro& repro) {
 CorpusCase replay(const Corpus::Entry& entry) {
   const std::string again = own_command("replay") + shell_quoted(entry.file);
   set_replay_command(again.c_str());
-  const FixRunner run_one = [](const Scenario& each) { return run(each, demands_of(each)); };
-  const RunOutcome outcome = is_canary(entry.repro) ? run_one(entry.repro.scenario)
-                                                    : try_fix({entry.repro}, run_one).outcome;
+  const Scenario& scenario = entry.repro.scenario;
+  const RunOutcome outcome =
+      is_canary(entry.repro) ? run(scenario, demands_of(scenario)) : try_fix({entry.repro}).outcome;
+  throw_if_cancelled();
   set_replay_command(nullptr);
   std::string sentence;
   if (!outcome.violations.empty()) {

@@ -1,17 +1,25 @@
 #include "sim/replay/fix.h"
 
 #include <algorithm>
+#include <functional>
+#include <ranges>
 #include <set>
 
+#include "sim/base/cancellation.h"
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
+#include "sim/base/work_meter.h"
 #include "sim/scenario/cross_validation.h"
 
 namespace ballast {
 namespace {
 
 constexpr std::uint64_t max_other_seeds = 20;
-constexpr std::uint64_t max_other_events = 200'000;
+// A sweep plays each kept failure, so built-in nodes get a fraction of a second, and programs about
+// five; see sim/base/work_meter.h.
+constexpr std::uint64_t work_for_built_in_nodes = 400'000;
+constexpr std::uint64_t work_for_programs = 6'000'000;
+constexpr Ratio share_of_original{1, 4};
 
 Duration recovery_time(const Scenario& scenario) {
   return std::max(inactivity_timeout_of(scenario) * 5, 2_s);
@@ -77,71 +85,165 @@ void require_pass_of_assertion(const Repro& record, RunOutcome& outcome) {
   outcome.verdict = verdict_of_all(outcome.claims);
 }
 
-FixTrial with_other_seeds(FixTrial trial, const std::string& property, const FixRunner& run_one) {
-  Scenario scenario = trial.scenario;
-  for (std::uint64_t events = 0;
-       trial.other_seeds < max_other_seeds && events < max_other_events;) {
-    ++scenario.seed;
-    ++trial.other_seeds;
-    RunOutcome outcome = run_one(scenario);
-    events += outcome.counters.events;
-    if (outcome.violations.empty() || outcome.violations.front().property != property) continue;
-    trial.result = CorpusResult::regression;
-    trial.scenario = std::move(scenario);
-    trial.outcome = std::move(outcome);
-    break;
-  }
-  return trial;
+// Returns the shrunk run with the script and the faults that the user has written, or nothing if
+// the scenario of the original has neither.
+std::optional<Scenario> with_written_items(Scenario shrunk, const Scenario& original) {
+  const auto is_drawn = [&](const Fault& fault) {
+    return original.has_random_faults && (fault.optional || fault.at == Time{});
+  };
+  const bool has_script = original.workload && original.workload->script;
+  if (!has_script && std::ranges::all_of(original.faults, is_drawn)) return std::nullopt;
+  std::erase_if(shrunk.faults, std::not_fn(is_drawn));
+  shrunk.faults.append_range(original.faults | std::views::filter(std::not_fn(is_drawn)));
+  if (has_script) shrunk.workload = original.workload;
+  if (shrunk.server_count() != original.server_count()) shrunk.groups = original.groups;
+  shrunk.duration = std::max(shrunk.duration, original.duration);
+  shrunk = without_event_numbers(std::move(shrunk));
+  return is_valid(shrunk) ? std::optional(std::move(shrunk)) : std::nullopt;
 }
 
-// The exact schedule shows the bug in the code that failed. Other code has other events, so the
-// faults are also tried at their times.
-FixTrial try_record(const Repro& record, const FixRunner& run_one) {
-  FixTrial trial;
-  const auto attempt = [&](Scenario scenario) {
-    trial.scenario = std::move(scenario);
-    trial.outcome = run_one(trial.scenario);
-    require_pass_of_assertion(record, trial.outcome);
-    return trial.result = judge_entry(record, trial.outcome);
-  };
-  trial.is_exact = attempt(record.scenario) == CorpusResult::regression;
-  if (trial.is_exact) return trial;
-  trial.continued = attempt(without_event_numbers(record.scenario)) == CorpusResult::inconclusive;
-  if (!trial.continued) return trial;
-  const Scenario longer = continued(trial.scenario);
-  const std::optional<Scenario> reading = with_missing_reads(longer);
-  // The user's scenario may never read. So the added reads can confirm any fix, but can refute only
-  // that of a wrong answer.
-  if (!reading ||
-      (attempt(*reading) == CorpusResult::regression && record.property != Linearizable::name))
-    attempt(longer);
-  return trial;
-}
+class FixSearch {
+ public:
+  FixSearch(const std::vector<Repro>& records, const FixProgress& progress)
+      : records_(records),
+        progress_(progress),
+        budget_(records.front().scenario.all_have(Ability::cheap_experiments)
+                    ? work_for_built_in_nodes
+                    : work_for_programs) {}
+
+  FixTrial run() {
+    FixTrial all;
+    std::vector<FixTrial> trials;
+    try {
+      for (std::size_t i = 0; i < records_.size(); ++i) {
+        RunOutcome exact;
+        trials.push_back(try_record(records_[i], i, exact));
+        if (trials.back().result == CorpusResult::held)
+          all.held_records.push_back({i, std::move(exact)});
+      }
+      for (std::size_t i = 0; i < trials.size() && all.holds(records_.size() - 1); ++i) {
+        if (trials[i].result == CorpusResult::regression && lacks_precondition(i))
+          all.unfair_records.push_back(i);
+      }
+    } catch (const Cancelled&) {
+      all.is_interrupted = true;
+    }
+    std::erase_if(trials, [&](const FixTrial& each) {
+      return std::ranges::contains(all.unfair_records, each.record) ||
+             (all.is_interrupted && each.result != CorpusResult::regression);
+    });
+    FixTrial deciding = first_that_decides(std::move(trials));
+    deciding.held_records = std::move(all.held_records);
+    deciding.unfair_records = std::move(all.unfair_records);
+    deciding.is_interrupted = all.is_interrupted;
+    deciding.runs = runs_;
+    return deciding;
+  }
+
+ private:
+  static FixTrial first_that_decides(std::vector<FixTrial> trials) {
+    for (const CorpusResult result : {CorpusResult::regression, CorpusResult::held}) {
+      const auto found = std::ranges::find(trials, result, &FixTrial::result);
+      if (found != trials.end()) return std::move(*found);
+    }
+    return trials.empty() ? FixTrial{} : std::move(trials.back());
+  }
+
+  std::uint64_t budget_of(std::size_t index) const {
+    if (records_.size() == 1) return budget_;
+    const std::uint64_t of_original = share_of_original.of(budget_);
+    return index + 1 == records_.size() ? of_original
+                                        : (budget_ - of_original) / (records_.size() - 1);
+  }
+
+  RunOutcome run_once(const Scenario& scenario) {
+    RunOutcome outcome = ballast::run(scenario, demands_of(scenario));
+    ++runs_;
+    if (progress_) progress_(std::min<std::uint64_t>(work_.units() * 100 / budget_, 100));
+    return outcome;
+  }
+
+  // The exact schedule shows the bug in the code that failed. Other code has other events, so the
+  // faults are also tried at their times.
+  FixTrial try_record(const Repro& record, std::size_t index, RunOutcome& exact) {
+    const WorkMeter work;
+    FixTrial trial;
+    trial.record = index;
+    const auto judge = [&](Scenario scenario, RunOutcome outcome) {
+      trial.scenario = std::move(scenario);
+      trial.outcome = std::move(outcome);
+      require_pass_of_assertion(record, trial.outcome);
+      return trial.result = judge_entry(record, trial.outcome);
+    };
+    const auto attempt = [&](const Scenario& scenario) {
+      return judge(scenario, run_once(scenario));
+    };
+    exact = run_once(record.scenario);
+    trial.is_exact = judge(record.scenario, exact) == CorpusResult::regression;
+    if (trial.is_exact) return trial;
+    if (std::ranges::any_of(record.scenario.faults,
+                            [](const Fault& each) { return each.after_event.has_value(); }))
+      attempt(without_event_numbers(record.scenario));
+    trial.continued = trial.result == CorpusResult::inconclusive;
+    if (trial.continued) {
+      const Scenario longer = continued(trial.scenario);
+      const std::optional<Scenario> reading = with_missing_reads(longer);
+      // The user's scenario may never read. So the added reads can confirm any fix, but can refute
+      // only that of a wrong answer.
+      if (!reading ||
+          (attempt(*reading) == CorpusResult::regression && record.property != Linearizable::name))
+        attempt(longer);
+    }
+    if (trial.result == CorpusResult::held) try_other_seeds(trial, record.property, work);
+    return trial;
+  }
+
+  // The first record gets one other seed, however large it is.
+  void try_other_seeds(FixTrial& trial, const std::string& property, const WorkMeter& work) {
+    const auto may_go_on = [&] {
+      return (trial.record == 0 && trial.other_seeds == 0) ||
+             (trial.other_seeds < max_other_seeds && work.units() < budget_of(trial.record));
+    };
+    for (Scenario scenario = trial.scenario; may_go_on();) {
+      ++scenario.seed;
+      ++trial.other_seeds;
+      RunOutcome outcome = run_once(scenario);
+      if (outcome.violations.empty() || outcome.violations.front().property != property) continue;
+      trial.result = CorpusResult::regression;
+      trial.scenario = std::move(scenario);
+      trial.outcome = std::move(outcome);
+      return;
+    }
+  }
+
+  // Correct code may rely on what the scenario does first, such as a write that sets up a store.
+  bool lacks_precondition(std::size_t index) {
+    Repro restored = records_[index];
+    const auto scenario = with_written_items(restored.scenario, records_.back().scenario);
+    if (!scenario) return false;
+    restored.scenario = *scenario;
+    RunOutcome exact;
+    return try_record(restored, index, exact).result == CorpusResult::held;
+  }
+
+  const std::vector<Repro>& records_;
+  const FixProgress& progress_;
+  const std::uint64_t budget_;
+  const WorkMeter work_;
+  std::uint64_t runs_ = 0;
+};
 
 }  // namespace
 
 Repro failing_schedule(Repro record) {
   record.scenario.expect.reset();
-  std::erase_if(record.scenario.faults, [](const Fault& fault) { return !fault.after_event; });
+  if (!has_aimed_faults(record.scenario))
+    std::erase_if(record.scenario.faults, [](const Fault& fault) { return !fault.after_event; });
   return record;
 }
 
-FixTrial try_fix(const std::vector<Repro>& records, const FixRunner& run_one) {
-  FixTrial deciding;
-  std::vector<std::size_t> held_records;
-  for (std::size_t i = 0; i < records.size(); ++i) {
-    FixTrial trial = try_record(records[i], run_one);
-    trial.record = i;
-    if (trial.result == CorpusResult::held)
-      trial = with_other_seeds(std::move(trial), records[i].property, run_one);
-    if (trial.result == CorpusResult::held) held_records.push_back(i);
-    const bool is_first_violated =
-        trial.result == CorpusResult::regression && deciding.result != CorpusResult::regression;
-    if (is_first_violated || deciding.result == CorpusResult::inconclusive)
-      deciding = std::move(trial);
-  }
-  deciding.held_records = std::move(held_records);
-  return deciding;
+FixTrial try_fix(const std::vector<Repro>& records, const FixProgress& progress) {
+  return FixSearch(records, progress).run();
 }
 
 }  // namespace ballast

@@ -47,6 +47,21 @@ Scenario without_event_numbers(Scenario scenario, Duration delay) {
   return scenario;
 }
 
+// Among requests, that is the last update that had ended before the wrong answer was asked for.
+Time RunOutcome::subject_time() const {
+  if (evidence.event) return evidence.event->at;
+  if (evidence.stall) return evidence.stall->since;
+  Time last_invocation;
+  for (const ClientOperation& each : evidence.requests)
+    last_invocation = std::max(last_invocation, each.invoked);
+  std::optional<Time> updated;
+  for (const ClientOperation& each : evidence.requests) {
+    if (each.operation != Operation::read && each.returned <= last_invocation)
+      updated = std::max(updated.value_or(Time{}), each.returned);
+  }
+  return updated.value_or(violations.front().at);
+}
+
 bool RunOutcome::is_starved() const {
   return verdict == Verdict::inconclusive &&
          std::ranges::count(claims, ClaimState::undecided, &Claim::state) == 0;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sim/base/note.h"
+#include "sim/check/client_operation.h"
 #include "sim/protocol/checking/meter.h"
 #include "sim/protocol/checking/violation.h"
 #include "sim/run/claim.h"
@@ -39,7 +40,17 @@ struct SuspectedDuplicate {
 };
 
 // What the story of a violation needs beside the violation itself.
+// A user's event that begins a violation of a check over events.
+struct SubjectEvent {
+  std::string name;
+  Time at;
+  std::string awaited = {};  // This event should have followed it. The name may be empty.
+};
+
 struct ViolationEvidence {
+  // These two are the subjects that a sentence cannot hold. The requests are those that it names.
+  std::optional<SubjectEvent> event = {};
+  std::vector<ClientOperation> requests = {};
   std::optional<StallEvidence> stall = {};  // This is set if the violation is a stall.
   std::string explanation = {};             // Proves why the history is not linearizable, if so.
   std::optional<SuspectedDuplicate> suspect = {};

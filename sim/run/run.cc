@@ -5,6 +5,7 @@
 
 #include "sim/base/cancellation.h"
 #include "sim/base/text.h"
+#include "sim/base/work_meter.h"
 #include "sim/run/explainer.h"
 #include "sim/run/idle_faults.h"
 #include "sim/run/metrics/absent_clients.h"
@@ -55,6 +56,15 @@ Report report_fault_outside_model(const RunView& run) {
   return report;
 }
 
+struct RequestList final : RunListener {
+  void line(const HistoryLine& line) override {
+    const ClientOperation& op = *line.operation;
+    all.resize(std::max<std::size_t>(all.size(), op.number + 1));
+    all[op.number] = op;
+  }
+  std::vector<ClientOperation> all;
+};
+
 class Runner final : public RunExtension {
  public:
   Runner(const Scenario& scenario, const RunDemands& demands, const RunOptions& options)
@@ -71,6 +81,7 @@ class Runner final : public RunExtension {
       if (auto* listener = dynamic_cast<RunListener*>(check.get())) observer_.listen(*listener);
     }
     observer_.listen(program_logs_);
+    if (has_slow_nodes_) observer_.listen(request_list_);
     if (options.is_recorded()) observer_.listen(sampler_);
     if (operator_commands_.is_wanted()) observer_.listen(operator_commands_);
     if (idle_faults_.is_wanted()) duration_listeners_.push_back(&idle_faults_);
@@ -244,6 +255,11 @@ class Runner final : public RunExtension {
                                                   with_commas(scenario_.budget.events), now,
                                                   busy.empty() ? "" : ", while " + busy));
     }
+    if (work_.units() >= max_work_)
+      return Note("work_budget_spent",
+                  formatted("the budget of {} units of work was spent at {}; a server may be "
+                            "looping, or set budget.work",
+                            with_commas(max_work_), now));
     if (events >= storm_window_end_ && is_message_storm())
       return Note("message_storm",
                   formatted("a storm of messages that no timer or client drives went "
@@ -397,6 +413,7 @@ class Runner final : public RunExtension {
       outcome.statistics = statistics->report();
     outcome.idle_faults = idle_faults_.count();
     outcome.prefixes = prefix_hasher_.take();
+    if (!outcome.violations.empty()) outcome.requests = std::move(request_list_.all);
     explain(outcome);
     if (options_.recorder != nullptr)
       run_phase([&] { options_.recorder->end(world_, outcome.evidence); });
@@ -409,6 +426,10 @@ class Runner final : public RunExtension {
   const Scenario& scenario_;
   const RunDemands& demands_;
   const RunOptions& options_;
+  const bool has_slow_nodes_ = !scenario_.all_have(Ability::quick_runs);
+  const WorkMeter work_;
+  const std::uint64_t max_work_ =
+      scenario_.budget.work.value_or(has_slow_nodes_ ? BudgetSpec::usual_work_of_servers : never);
   RunStatus status_;
   Simulation simulation_;
   World& world_ = simulation_.world;
@@ -425,6 +446,7 @@ class Runner final : public RunExtension {
   OperatorCommands operator_commands_{view()};
   ProgramLogReader program_logs_{view()};
   IdleFaults idle_faults_{view()};
+  RequestList request_list_;
   std::vector<AbsentClients> absent_clients_ = AbsentClients::for_bounds(view());
   std::vector<std::unique_ptr<Explainer>> explainers_ = make_explainers(view());
   // These listen until the end of the duration.

@@ -175,10 +175,15 @@ struct RunOutcome {
   // The explainers of a recorded run fill this in; see sim/explain/explanation.h.
   std::shared_ptr<Explanation> explanation;
 
-  // The runner collects these two itself.
+  // The runner collects these three itself.
   std::uint64_t idle_faults = 0;  // Counts the scenario's faults during which no request was open.
   PrefixHashes prefixes;
+  // A violated run of slow nodes keeps all its requests, to spare the shrinker a rerun.
+  std::vector<ClientOperation> requests;
 
+  // Returns the time of the first violation's subjects, which may lie long before the violation
+  // comes to light. REQUIRES a violation.
+  Time subject_time() const;
   // This is the one answer to whether the run passes.
   ExitCode exit_code() const { return exit_code_of_all(claims); }
   // Whether the run is inconclusive only because it has tested too little.

@@ -239,7 +239,8 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
          .quote = broken.quote,
          .promise = broken.promise,
          .known_as = broken.known_as,
-         .step = seen.event});
+         .step = seen.event,
+         .values = broken.values});
   }
 }
 

@@ -460,6 +460,10 @@ class CrossValidator : Validator {
                       [&](Selector& selector) { good = resolve_names(selector, true) && good; });
     if (fault.when && fault.when->node) good = resolve_names(*fault.when->node, true) && good;
     if (fault.until && fault.until->node) good = resolve_names(*fault.until->node, true) && good;
+    if (scenario_.kept_disks && fault.action.is<Wipe>()) {
+      good_ = r_.error(ErrorCode::conflict, fault.where,
+                       "a wipe cannot undo the first start; remove kept_disks");
+    }
     good_ = validate_fault(scenario_, fault, good, r_) && good_;
   }
 

@@ -77,6 +77,12 @@ class Programs {
   virtual std::string trial_json(const Scenario&) const { return {}; }
   // Takes that JSON, or null, in place of await_servers().
   virtual void recall_trial(Scenario&, const Value& /*trial*/) const {}
+  // Returns the setting with which runs begin from the disks of a first start, if a restart costs
+  // at most half as much as that start. It may start the servers twice to find out.
+  virtual std::optional<KeptDisks> disks_worth_keeping(const Scenario&) const { return {}; }
+  // Starts the real servers without requests and faults, and says why they do not become ready. The
+  // text is empty if they do.
+  virtual std::string why_servers_do_not_start(const Scenario&) const { return {}; }
   // Whether a group may have fewer nodes. The files of a real server may name some of them.
   virtual bool may_shrink(const Scenario&, const NodeGroup&) const { return true; }
   // Both make the processes of a scenario that has a dialect.

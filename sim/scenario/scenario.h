@@ -212,6 +212,8 @@ struct BudgetSpec {
   std::uint64_t events = 200'000'000;
   std::uint64_t megabytes = 2048;
   std::optional<std::uint64_t> duration_events = {};
+  std::optional<std::uint64_t> work = {};
+  static constexpr std::uint64_t usual_work_of_servers = 100'000'000;
   static constexpr std::string_view name = "budget";
   static constexpr std::string_view doc =
       "Resource limits. A run that reaches one ends as inconclusive.";
@@ -225,6 +227,11 @@ struct BudgetSpec {
       field("duration_events", &BudgetSpec::duration_events,
             "Ends the duration early, after about this many events. Unlike the other limits, this "
             "lets liveness follow and the run hold.")
+          .at_least(1),
+      field("work", &BudgetSpec::work,
+            "The maximum of counted work: 1 for an event, and more for a program's starts and "
+            "system calls. A million is about a CPU-second. null: 100 million with real servers, "
+            "and otherwise no limit.")
           .at_least(1)};
 };
 

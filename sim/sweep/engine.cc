@@ -225,7 +225,11 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
                   with_commas(violated));
     const std::uint64_t now = wall_milliseconds();
     const auto oldest = start_times_.begin();
-    if (oldest != start_times_.end() && now - oldest->second >= slow_run_ms) {
+    const auto activity_of = [](const CellPlan& cell) { return cell.baseline_runs.activity(); };
+    const auto in_trial = std::ranges::find_if(loaded_.cells, activity_of);
+    if (const char* trial = in_trial == loaded_.cells.end() ? nullptr : activity_of(*in_trial)) {
+      text += formatted("; {}", trial);
+    } else if (oldest != start_times_.end() && now - oldest->second >= slow_run_ms) {
       text += formatted("; seed {} has run for {} s", runs_.seed(oldest->first),
                         with_commas((now - oldest->second) / 1000));
     } else if (new_runs > 0) {

@@ -65,6 +65,18 @@ void add_notes_on_commands(const Scenario& scenario, const Profile& profile,
   }
 }
 
+// A profile chooses for each seed; see with_random_faults().
+void keep_disks_without_profile(CellPlan& cell) {
+  Scenario& scenario = cell.scenario;
+  if (cell.profile || scenario.kept_disks || scenario.is_pinned("kept_disks") ||
+      attacks_first_start(scenario))
+    return;
+  scenario.kept_disks = tested_kept_disks(scenario);
+  if (!scenario.kept_disks) return;
+  scenario.kept_disks->drawn_options.clear();
+  cell.note_setting("kept_disks", "{}");
+}
+
 }  // namespace
 
 bool SweepPlan::has_random_faults() const {
@@ -96,6 +108,7 @@ void LoadedPlan::add_cell(CellPlan cell) {
 void LoadedPlan::settle_cells(std::uint64_t likely_seeds, WorkerPool& pool) {
   Trials pilots(pool);
   for (const std::span<CellPlan> sides : cells_by_file(cells)) settle(sides, likely_seeds, pilots);
+  for (CellPlan& cell : cells) keep_disks_without_profile(cell);
   std::ranges::transform(cells, plan.cells.begin(), &CellPlan::spec);
 }
 

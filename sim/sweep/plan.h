@@ -139,7 +139,8 @@ struct LoadedPlan {
 
   // Adds a described cell, with the notes that only a sweep has.
   void add_cell(CellPlan cell);
-  // Chooses the duration of the cells that leave it open; see sim/trials/settling.h.
+  // Chooses the duration of the cells that leave it open; see sim/trials/settling.h. Also
+  // gives kept disks to those without a profile, if they gain by them.
   void settle_cells(std::uint64_t likely_seeds, WorkerPool& pool);
 
   const CellPlan& cell_of(std::uint64_t run) const { return cells[run % cells.size()]; }

@@ -55,6 +55,7 @@ Scenario CellPlan::scenario_of(std::uint64_t seed, RunVariant variant) const {
                         ? with_random_faults(scenario, *profile, seed, baseline_runs)
                         : scenario;
   of_run.seed = seed;
+  if (variant.has_empty_disks) of_run.kept_disks.reset();
   if (variant.has_larger_budget) {
     of_run.budget.events = spec.larger_events;
     of_run.budget.megabytes = spec.larger_megabytes;
@@ -79,8 +80,11 @@ std::string run_command(const CellSpec& cell, std::uint64_t seed, RunVariant var
   CellSpec varied;
   for (std::size_t i = 0; i + 1 < cell.arguments.size(); i += 2) {
     if (variant.is_as_written && cell.arguments[i] == "--profile") continue;
+    if (variant.has_empty_disks && cell.arguments[i + 1].starts_with("kept_disks=")) continue;
     varied.arguments.insert(varied.arguments.end(), {cell.arguments[i], cell.arguments[i + 1]});
   }
+  if (variant.has_empty_disks)
+    varied.arguments.insert(varied.arguments.end(), {"--set", "kept_disks=null"});
   const auto enlarge = [&](std::string_view key, std::uint64_t limit) {
     varied.arguments.insert(varied.arguments.end(),
                             {"--set", formatted("budget.{}={}", key, std::to_string(limit))});

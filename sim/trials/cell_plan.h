@@ -20,7 +20,8 @@ struct RunVariant {
   // The run has no random faults, because the scenario's bounds are meant for its own.
   bool is_as_written = false;
   bool has_larger_budget = false;  // A first attempt has spent the usual one.
-  BALLAST_DESCRIBE(RunVariant, is_as_written, has_larger_budget);
+  bool has_empty_disks = false;    // In a first attempt, a server has refused its kept disk.
+  BALLAST_DESCRIBE(RunVariant, is_as_written, has_larger_budget, has_empty_disks);
 };
 
 // What the results need to know of a cell. The shards of a sweep store it.

@@ -8,6 +8,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/fingerprint.h"
 #include "sim/nemesis/random_faults.h"
+#include "sim/scenario/programs.h"
 #include "sim/trials/steady_window.h"
 
 namespace ballast {
@@ -79,11 +80,21 @@ bool needs_larger_budget(const RunOutcome& outcome, const CellPlan& plan) {
   return outcome.verdict == Verdict::inconclusive && std::ranges::any_of(outcome.reasons, lacks);
 }
 
+bool has_refused_kept_disk(const RunOutcome& outcome) {
+  const NoteValue rule{"rule", to_json(std::string(kept_disk_refused.code))};
+  return std::ranges::any_of(
+      outcome.reasons, [&](const Note& each) { return std::ranges::contains(each.values, rule); });
+}
+
 JudgedRun run_within_budget(const CellPlan& cell, const RunQuestion& question, RunPlace place,
                             bool is_as_written) {
-  JudgedRun first = run_variant(cell, question, place, {is_as_written});
-  if (!needs_larger_budget(first.outcome, cell)) return first;
-  return run_variant(cell, question, place, {is_as_written, /*has_larger_budget=*/true});
+  RunVariant variant{is_as_written};
+  JudgedRun judged = run_variant(cell, question, place, variant);
+  variant.has_empty_disks = has_refused_kept_disk(judged.outcome);
+  if (variant.has_empty_disks) judged = run_variant(cell, question, place, variant);
+  variant.has_larger_budget = needs_larger_budget(judged.outcome, cell);
+  if (variant.has_larger_budget) judged = run_variant(cell, question, place, variant);
+  return judged;
 }
 
 // Only the baseline shows which of the profile's runs a scenario cannot have. The plan is made

@@ -20,6 +20,7 @@
 #include "sim/extensions/programs/sdk/output.h"
 #include "sim/extensions/programs/servers/ends.h"
 #include "sim/extensions/programs/servers/first_start.h"
+#include "sim/extensions/programs/servers/kept_disks.h"
 #include "sim/extensions/programs/servers/scenario.h"
 #include "sim/extensions/programs/servers/site.h"
 #include "sim/extensions/programs/templates/composer.h"
@@ -363,6 +364,12 @@ class ExternalPrograms final : public Programs {
   void recall_trial(Scenario& scenario, const Value& trial) const override {
     external::recall_trial(scenario, trial);
   }
+  std::optional<KeptDisks> disks_worth_keeping(const Scenario& scenario) const override {
+    return external::disks_worth_keeping(scenario);
+  }
+  std::string why_servers_do_not_start(const Scenario& scenario) const override {
+    return runs_servers(scenario) ? external::start_servers(scenario, [](const World&) {}) : "";
+  }
   bool may_shrink(const Scenario& scenario, const NodeGroup& group) const override {
     return !runs_servers(scenario) || external::may_shrink_beside_servers(scenario, group);
   }
@@ -499,6 +506,8 @@ bool ExternalPrograms::fit_to_dialect(Scenario& scenario, Position checks, Reade
 std::unique_ptr<Process> ExternalPrograms::adapt_server(const Scenario& scenario,
                                                         const NodeGroup& group,
                                                         std::unique_ptr<Process> server) const {
+  if (scenario.kept_disks && group.program && runs_servers(scenario))
+    external::begin_with_disks(*server, external::kept_disks_of(scenario));
   if (runs_servers(scenario))
     return group.traits().answers_http ? external::with_http(std::move(server)) : std::move(server);
   return external::find_dialect(scenario.dialect()->name())

@@ -13,7 +13,7 @@ std::uint64_t ProgramJournal::bytes() const {
 }
 
 void ProgramJournal::unfold(std::uint64_t index) {
-  if (index < first_ + folded_.count) folded_ = {};
+  if (index < first_ + folded_.count) folded_ = {.image = first_image_};
 }
 
 void ProgramJournal::replace(std::uint64_t index, Item record) {
@@ -42,7 +42,7 @@ std::vector<FileChange> ProgramJournal::changes(std::uint64_t from, std::uint64_
 }
 
 DiskImage ProgramJournal::image(std::uint64_t end) const {
-  Folded start = end >= first_ + folded_.count ? folded_ : Folded{};
+  Folded start = end >= first_ + folded_.count ? folded_ : Folded{.image = first_image_};
   start.image.add(changes(first_ + start.count, end));
   return std::move(start.image);
 }

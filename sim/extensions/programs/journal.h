@@ -21,6 +21,8 @@ class ProgramJournal {
   // See Process::journal_bytes().
   std::uint64_t bytes() const;
 
+  // The records change these files, in place of an empty disk. REQUIRES that there is none yet.
+  void begin_with(const DiskImage& files) { folded_.image = first_image_ = files; }
   void replace(std::uint64_t index, Item record);
   void drop_before(std::uint64_t index);
   void drop_from(std::uint64_t index);
@@ -44,6 +46,7 @@ class ProgramJournal {
 
   std::vector<Item> records_;
   std::uint64_t first_ = 0;
+  DiskImage first_image_;
   Folded folded_;
 };
 

@@ -60,7 +60,7 @@ void write_reply(JsonWriter& w, const Answer& answer) {
   w.member("leader", answer.response.leader.value);
 }
 
-class ProgramNode final : public Process, private ProgramView {
+class ProgramNode final : public Process, public ProgramView {
  public:
   explicit ProgramNode(const Settings& settings)
       : algorithm_(settings.program->algorithm()),
@@ -78,7 +78,18 @@ class ProgramNode final : public Process, private ProgramView {
     if (settings_.commands) order_type_ = pools.index_of<CommandOrder>();
   }
 
+  void begin_with(const DisksByNode& disks) { kept_disks_ = &disks; }
+  LeftFiles left_files() const {
+    LeftFiles left{{journal_.image(journal_size()), changes_beyond(journal_size()),
+                    open_files() != nullptr ? open_files()->attributes() : attributes_},
+                   {}};
+    for (const FileChange& each : changes_beyond(journal_.first()))
+      left.changed_paths.insert(each.path);
+    return left;
+  }
+
   void start(StepContext& context) override {
+    take_kept_disk(context.self);
     booted_ = context.monotonic;
     if (server() != nullptr) begin_as_member_or_spare(context);
     JsonWriter w = begin_event("boot", context);
@@ -219,7 +230,7 @@ class ProgramNode final : public Process, private ProgramView {
     if (!unfinished_sdk_line_.empty()) report_.unfinished_sdk_line = unfinished_sdk_line_;
     const bool is_rollback = !running_as_ && durable < journal_size();
     if (is_rollback) versions_on_disk_ = started_versions_;
-    if (is_rollback && durable == 0) attributes_.clear();
+    if (is_rollback && durable == 0) attributes_ = first_attributes_;
     if (running_as_) keep_cache(durable);
     journal_.drop_from(durable);
     state_ = "{}";
@@ -380,6 +391,16 @@ class ProgramNode final : public Process, private ProgramView {
 
   // --- Steps ---
 
+  void take_kept_disk(NodeId self) {
+    const DisksByNode* disks = std::exchange(kept_disks_, nullptr);
+    is_trying_kept_disk_ = disks != nullptr && disks->contains(self);
+    if (!is_trying_kept_disk_) return;
+    const NodeDisk& disk = disks->at(self);
+    journal_.begin_with(disk.durable);
+    cache_ = disk.cached;
+    attributes_ = first_attributes_ = disk.attributes;
+  }
+
   void write_survived_gaps(JsonWriter& w) const {
     std::vector<std::string> gaps;
     std::ranges::set_union(settings_.survived_gaps, report_.survived_gaps,
@@ -495,6 +516,11 @@ class ProgramNode final : public Process, private ProgramView {
     }
     auto by_sdk = apply_sdk_messages(messages, context, settings_, report_.tallies);
     if (by_sdk && !(broken && by_sdk->is_wrong_setting)) broken = std::move(by_sdk);
+    // The scenario has asked for no restart, so a server need not get through this one.
+    if (broken && is_trying_kept_disk_ && !broken->is_wrong_setting)
+      broken = {
+          .rule = kept_disk_refused, .detail = ": " + broken->text(), .is_wrong_setting = true};
+    is_trying_kept_disk_ = is_trying_kept_disk_ && !is_ready();
     failed_ = broken.has_value();
     if (failed_) conversation_.abandon();
   }
@@ -674,6 +700,9 @@ class ProgramNode final : public Process, private ProgramView {
   std::vector<FileChange> cache_;               // between two incarnations
   std::vector<FileAttributes> attributes_;      // The next start gives them back to the files.
   std::optional<ProgramError> error_of_crash_;  // a crash is no step, so the next boot reports it
+  const DisksByNode* kept_disks_ = nullptr;     // The first start takes its own.
+  std::vector<FileAttributes> first_attributes_;
+  bool is_trying_kept_disk_ = false;  // That start has not become ready yet.
   std::uint32_t message_type_ = 0;
   std::uint32_t order_type_ = Pools::no_type;
   Time booted_;  // on the monotonic clock
@@ -711,6 +740,14 @@ class ProgramNode final : public Process, private ProgramView {
 
 std::unique_ptr<Process> make_node(const Settings& settings) {
   return std::unique_ptr<Process>(new ProgramNode(settings));
+}
+
+void begin_with_disks(Process& node, const DisksByNode& disks) {
+  dynamic_cast<ProgramNode&>(node).begin_with(disks);
+}
+
+LeftFiles files_left_by(const ProgramView& node) {
+  return dynamic_cast<const ProgramNode&>(node).left_files();
 }
 
 }  // namespace ballast::external

@@ -130,27 +130,34 @@ std::optional<Repro> with_scenario(Repro record, const Value& scenario, const Va
 
 }  // namespace
 
-std::string repro_json(const Scenario& scenario, const RunOutcome& outcome, const Story* story) {
-  return record_json(as_it_happened(scenario, outcome), outcome, [&](JsonWriter& w) {
-    const Violation& first = outcome.violations.front();
-    w.member("property", std::string_view(first.property));
-    w.member("code", first.code);
-    if (!first.promise.empty()) w.member("promise", first.promise);
-    w.member("sentence", std::string_view(Names(scenario).of(first.sentence)));
-    w.member("event", first.event.value).member("time", first.at.ns);
-    w.member("step", (story != nullptr ? story->step : first.step).value)
-        .member("seed", scenario.seed);
-    w.member("failure_id", std::string_view(failure_id(cause_of(scenario, outcome))));
-  });
+bool has_aimed_faults(const Scenario& scenario) {
+  const auto is_aimed = [](const Fault& each) { return each.when && each.optional; };
+  return !scenario.has_random_faults && !scenario.all_have(Ability::quick_runs) &&
+         !scenario.faults.empty() && std::ranges::all_of(scenario.faults, is_aimed);
 }
 
-std::string fixed_repro_json(const Repro& failure) {
-  return record_json(failure.scenario, run(failure.scenario, demands_of(failure.scenario)),
-                     [&](JsonWriter& w) {
-                       w.member("property", failure.property).member("code", failure.code);
-                       if (!failure.promise.empty()) w.member("promise", failure.promise);
-                       w.member("sentence", failure.sentence);
+std::string repro_json(const Scenario& scenario, const RunOutcome& outcome, const Story* story) {
+  return record_json(has_aimed_faults(scenario) ? scenario : as_it_happened(scenario, outcome),
+                     outcome, [&](JsonWriter& w) {
+                       const Violation& first = outcome.violations.front();
+                       w.member("property", std::string_view(first.property));
+                       w.member("code", first.code);
+                       if (!first.promise.empty()) w.member("promise", first.promise);
+                       w.member("sentence", std::string_view(Names(scenario).of(first.sentence)));
+                       w.member("event", first.event.value).member("time", first.at.ns);
+                       w.member("step", (story != nullptr ? story->step : first.step).value)
+                           .member("seed", scenario.seed);
+                       w.member("failure_id",
+                                std::string_view(failure_id(cause_of(scenario, outcome))));
                      });
+}
+
+std::string fixed_repro_json(const Repro& failure, const RunOutcome& present) {
+  return record_json(failure.scenario, present, [&](JsonWriter& w) {
+    w.member("property", failure.property).member("code", failure.code);
+    if (!failure.promise.empty()) w.member("promise", failure.promise);
+    w.member("sentence", failure.sentence);
+  });
 }
 
 std::string fixed_command(const std::string& path, std::string_view corpus) {

@@ -39,11 +39,15 @@ struct Repro {
 
 struct Story;
 
+// Whether events trigger all faults, as in the small run of real servers. A record keeps those
+// triggers, so that the faults still hit their moment after a change of the code.
+bool has_aimed_faults(const Scenario& scenario);
+
 // repro.json of a run that was violated. Only its story knows the step behind a wrong answer.
 std::string repro_json(const Scenario& scenario, const RunOutcome& outcome,
                        const Story* story = nullptr);
 // The same form for the corpus: the failing schedule as it was, with the outcome that it has now.
-std::string fixed_repro_json(const Repro& failure);
+std::string fixed_repro_json(const Repro& failure, const RunOutcome& present);
 // Identifies a file that these functions wrote.
 constexpr std::string_view repro_begins = "{\n  \"format\": ";
 

@@ -23,6 +23,20 @@
 namespace ballast {
 namespace {
 
+void write_subjects(JsonWriter& w, const Names& names, const RunOutcome& outcome) {
+  w.key("subjects").begin_object().member("time", outcome.subject_time().ns);
+  if (outcome.evidence.event) w.member("event", outcome.evidence.event->name);
+  write_json(w.key("values"), outcome.violations.front().values);
+  w.key("requests").begin_array();
+  for (const ClientOperation& each : outcome.evidence.requests) {
+    w.begin_object().member("client", std::string_view(names.of(each.client)));
+    w.member("f", name_of(each.operation)).member("key", each.key);
+    w.member("value", each.operation == Operation::read ? each.result : each.value);
+    w.member("time", each.invoked.ns).end_object();
+  }
+  w.end_array().end_object();
+}
+
 void write_violations(JsonWriter& w, const Names& names, const RunOutcome& outcome) {
   w.key("violations").begin_array();
   for (const Violation& violation : outcome.violations) {
@@ -38,7 +52,9 @@ void write_violations(JsonWriter& w, const Names& names, const RunOutcome& outco
     violation.node ? w.value(std::string_view(names.of(violation.node))) : w.null();
     w.key("witnesses").begin_array();
     for (const EventId witness : violation.witnesses) w.value(witness.value);
-    w.end_array().end_object();
+    w.end_array();
+    if (&violation == &outcome.violations.front()) write_subjects(w, names, outcome);
+    w.end_object();
   }
   w.end_array();
 }

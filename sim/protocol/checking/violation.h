@@ -34,6 +34,9 @@ struct Violation {
   // The event whose handler has stated the clashing fact or left the wrong state, if one has. A
   // fact may wait for the CPU or the disk, and then leaves its node in a later event.
   EventId step = {};
+  // The application's own words for what the violation is about, such as the key of an event or the
+  // details of an assertion. Its log may have them too.
+  std::vector<std::string> values = {};
 };
 
 // Collects the violations of a run. A run ends after the first event that raises one.

@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "sim/base/assert.h"
 
@@ -35,6 +36,7 @@ struct BrokenRule {
   std::string promise = {};
   std::string known_as = {};  // See Violation::known_as.
   std::string_view property = assertion_property;
+  std::vector<std::string> values = {};  // See Violation::values.
 
   std::string text() const { return std::string(rule.sentence) + detail + evidence; }
 };
@@ -47,6 +49,8 @@ inline void enforce(bool condition, const StepRule& rule) {
 inline constexpr StepRule receiver_exists{"no_such_receiver",
                                           "a message is sent to a node that exists"};
 inline constexpr StepRule scenario_is_wrong{"wrong_setting", "the scenario is wrong"};
+inline constexpr StepRule kept_disk_refused{"kept_disk_refused",
+                                            "a server does not start from its kept disk"};
 inline constexpr StepRule command_failed{"command_failed", "the command"};
 
 // No handler of an algorithm may throw.

@@ -5,6 +5,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/invocation.h"
 #include "sim/base/text.h"
+#include "sim/command/interrupt.h"
 #include "sim/command/load.h"
 #include "sim/command/present.h"
 #include "sim/command/sources.h"
@@ -100,13 +101,14 @@ ResultRow comparison_row(const Repro& expected, const RunOutcome& outcome,
 }
 
 // Returns the name of the new file.
-std::string keep_fixed(const Repro& failure, const std::string& corpus,
+std::string keep_fixed(const Repro& failure, const RunOutcome& present, const std::string& corpus,
                        const std::vector<std::string>& inputs) {
   // Different bugs can have one failure id, but their runs have different fingerprints.
   const std::string name = formatted("{}-{}.repro.json", folder_name(failure.property),
                                      to_hex(failure.fingerprint).substr(0, 12));
   const std::string file = (std::filesystem::path(corpus) / name).string();
-  write_files({{file, fixed_repro_json(failure), std::string(repro_begins), false}}, inputs);
+  write_files({{file, fixed_repro_json(failure, present), std::string(repro_begins), false}},
+              inputs);
   return file;
 }
 
@@ -121,7 +123,7 @@ Result fix_result(const FixTrial& trial, const Repro& failure, const std::string
   const bool fixed = trial.result == CorpusResult::held;
   const Verdict verdict = verdict_of(claim_of_fix(trial, file));
   const std::uint64_t seed = trial.scenario.seed;
-  Result result{.title = trial.scenario.name,
+  Result result{.title = failure.scenario.name,
                 .verdict = verdict,
                 .notes = failure.replacements,
                 .data = {{"fixed", fixed},
@@ -129,10 +131,14 @@ Result fix_result(const FixTrial& trial, const Repro& failure, const std::string
                          {"verdict", name_of(verdict)},
                          {"seed", seed},
                          {"other_seeds", trial.other_seeds},
+                         {"total_runs", trial.runs},
                          {"continued", trial.continued}}};
-  if (fixed) {
-    result.headline = formatted("FIXED  {} holds in the recorded run, and is not violated with {}",
-                                property, counted(trial.other_seeds, "other seed"));
+  if (trial.is_interrupted && trial.result != CorpusResult::regression) {
+    result.headline = formatted("INTERRUPTED  after {}", counted(trial.runs, "run"));
+  } else if (fixed) {
+    result.headline =
+        formatted("FIXED  {} holds in the recorded run, and is not violated with {} ({} in all)",
+                  property, counted(trial.other_seeds, "other seed"), counted(trial.runs, "run"));
     if (!failure.sentence.empty())
       result.explanation = {{"", "The failure was: " + visible(failure.sentence)}};
     result.next = {{"stale", why_stale(trial.outcome)},
@@ -234,8 +240,8 @@ FailureRuns runs_of_failure(const Repro& given, const std::string& path,
   return runs;
 }
 
-// Shrinking cannot know all that correct code relies on, such as the first write of a script. If
-// only a shrunk run is still violated, the user has to decide whether it is a fair one.
+// Shrinking cannot know all that correct code relies on, such as the requests of a random workload.
+// If only a shrunk run is still violated, the user has to decide whether it is a fair one.
 void note_that_original_holds(const std::string& original, const Arguments& arguments,
                               Result& result) {
   result.notes.push_back(
@@ -266,10 +272,9 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
   }
   set_replay_command(arguments.command_line().c_str());
   RunCounter counter("trying the fix");
-  FixTrial trial = try_fix(records, [&](const Scenario& scenario) {
-    RunOutcome outcome = run(scenario, demands_of(scenario));
-    counter.count();
-    return outcome;
+  catch_interrupts();
+  FixTrial trial = try_fix(records, [&](std::uint64_t percent) {
+    counter.count(formatted("{} % of its budget", percent));
   });
   counter.erase();
   set_replay_command(nullptr);
@@ -283,18 +288,26 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
   Result result = fix_result(trial, failure, files[trial.record], arguments);
   result.data.emplace_back("runs", std::uint64_t{records.size()});
   for (std::size_t i = 0; i < files.size() && trial.result == CorpusResult::held; ++i) {
-    if (std::ranges::count(trial.held_records, i) > 0) continue;
-    result.notes.push_back(
-        {"run_inconclusive", visible(files[i]) + " is not violated, but inconclusive, so it does "
-                                                 "not confirm the fix and makes no test"});
+    if (std::ranges::contains(trial.unfair_records, i)) {
+      result.notes.push_back(
+          {"shrunk_run_lacks_precondition",
+           visible(files[i]) + " is still violated, but not with the requests and faults that the "
+                               "scenario has written, so it makes no test"});
+    } else if (!trial.holds(i)) {
+      result.notes.push_back(
+          {"run_inconclusive", visible(files[i]) + " is not violated, but inconclusive, so it does "
+                                                   "not confirm the fix and makes no test"});
+    }
   }
-  if (trial.result == CorpusResult::regression &&
-      std::ranges::count(trial.held_records, files.size() - 1) > 0)
+  if (trial.result == CorpusResult::regression && trial.holds(files.size() - 1))
     note_that_original_holds(files.back(), arguments, result);
   const std::string corpus = arguments.text("--keep");
-  if (trial.result == CorpusResult::held && !corpus.empty()) {
-    for (const std::size_t index : trial.held_records) {
-      const std::string kept = keep_fixed(records[index], corpus, files);
+  const bool is_confirmed_so_far = trial.is_interrupted && !trial.held_records.empty() &&
+                                   trial.result != CorpusResult::regression &&
+                                   failure.replacements.empty();
+  if ((trial.result == CorpusResult::held || is_confirmed_so_far) && !corpus.empty()) {
+    for (const auto& [index, present] : trial.held_records) {
+      const std::string kept = keep_fixed(records[index], present, corpus, files);
       if (index == trial.record) result.data.emplace_back("kept", kept);
       result.next.push_back({"kept", visible(kept)});
     }
@@ -306,7 +319,9 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
   } else if (!corpus.empty()) {
     result.next.push_back({"kept", "nothing: only a fixed failure becomes a test"});
   }
-  return show_result(result, arguments, exit_code_of(claim_of_fix(trial, path)));
+  return show_result(
+      result, arguments,
+      trial.is_interrupted ? ExitCode::interrupted : exit_code_of(claim_of_fix(trial, path)));
 }
 
 // `teller` has watched the run, or is null.

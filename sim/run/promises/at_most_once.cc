@@ -23,7 +23,7 @@ class AtMostOnceCheck final : public EventRunCheck {
                    Sentence("{} happened twice: on {} at {}, and on {} at {}",
                             event_words(spec.event, key->fields), first.node, first.at, heard.node,
                             heard.at),
-                   first, EventOrigin(heard));
+                   {spec.event, first.at}, *key, first, EventOrigin(heard));
     }
   }
 

@@ -58,7 +58,8 @@ std::optional<EventKey> EventRunCheck::key_of(const StatedFact& heard, const Fie
 }
 
 void EventRunCheck::report_clash(std::string code, const std::string& promise,
-                                 const Sentence& sentence, const EventOrigin& earlier,
+                                 const Sentence& sentence, SubjectEvent subject,
+                                 const EventKey& key, const EventOrigin& earlier,
                                  const EventOrigin& now) {
   if (std::exchange(has_stopped_, true)) return;
   std::vector<EventId> witnesses{earlier.event};
@@ -72,6 +73,9 @@ void EventRunCheck::report_clash(std::string code, const std::string& promise,
                                 .code = std::move(code),
                                 .promise = promise,
                                 .step = now.step});
+  for (const EventField& field : key.fields)
+    report_.violations.back().values.emplace_back(field.plain_value());
+  report_.evidence.event = std::move(subject);
 }
 
 void EventRunCheck::never_stated(std::string_view event) {

@@ -44,8 +44,10 @@ class EventRunCheck : public RunCheck, public RunListener {
   // check accuses nobody any more, because it has missed an event.
   std::optional<EventKey> key_of(const StatedFact& heard, const FieldNames& wanted);
   // Reports the violation, unless there was one before. `promise` is the name of the entry's event.
+  // `subject` is the event of `earlier`, and has this key.
   void report_clash(std::string code, const std::string& promise, const Sentence& sentence,
-                    const EventOrigin& earlier, const EventOrigin& now);
+                    SubjectEvent subject, const EventKey& key, const EventOrigin& earlier,
+                    const EventOrigin& now);
   // Leaves the check undecided, because an entry has had no event to judge.
   void never_stated(std::string_view event);
 

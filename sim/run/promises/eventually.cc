@@ -13,6 +13,7 @@
 #include "sim/run/liveness/excuses.h"
 #include "sim/run/liveness/fault_model.h"
 #include "sim/run/promises/event_check.h"
+#include "sim/scenario/offered_load.h"
 
 namespace ballast {
 namespace {
@@ -41,6 +42,7 @@ class EventuallyCheck final : public EventRunCheck {
     healed_at_ = world.now();
     wait_begins_ = heal_everything(extension);
     if (run_.status.is_stopped) return;
+    if (!run_.scenario.all_have(Ability::quick_runs)) thin_out_requests(world);
     while (const Entry* entry = next_due()) {
       const RunExtension::Result result = extension.step(deadline_of(*entry));
       if (result == RunExtension::Result::stopped || has_stopped_) return;
@@ -58,6 +60,8 @@ class EventuallyCheck final : public EventRunCheck {
   }
 
  private:
+  static constexpr std::int64_t max_load_divisor = 1000;
+
   struct Entry {
     const Eventually& spec;
     std::map<EventKey, EventOrigin> open = {};
@@ -67,6 +71,19 @@ class EventuallyCheck final : public EventRunCheck {
     bool was_opened = false;
     Time last_closed_at = {};
   };
+
+  // No new request is awaited, but an application may flush its work only when the next one comes.
+  // So the clients of slow nodes go on with about one request for each timeout.
+  void thin_out_requests(World& world) const {
+    const Scenario& scenario = run_.scenario;
+    if (scenario.client_count() == 0) return;
+    const std::int64_t divisor = inactivity_timeout_of(scenario) / mean_gap(*scenario.workload);
+    const condition::RateMultiplier pace{
+        {1, static_cast<std::uint64_t>(std::clamp<std::int64_t>(divisor, 1, max_load_divisor))}};
+    for (NodeId client{scenario.server_count() + 1}; client.value <= scenario.node_count();
+         client = client.next())
+      world.impose({client}, pace);
+  }
 
   // Returns a reason if each open key comes from nodes that have lost more than they can tolerate.
   std::optional<Note> why_nothing_is_owed() const {
@@ -137,7 +154,8 @@ class EventuallyCheck final : public EventRunCheck {
     if (came_first) sentence += R"(; it had come before, which counts only with "any_order": true)";
     ++judged_count_;
     report_clash(came_first ? "came_first" : "never_followed",
-                 formatted("{} after {}", spec.event, spec.after), sentence, opened,
+                 formatted("{} after {}", spec.event, spec.after), sentence,
+                 {spec.after, opened.at, spec.event}, key, opened,
                  EventOrigin({nullptr, world.last_event(), {}, world.now(), opened.node, {}}));
   }
 

@@ -74,8 +74,8 @@ class OneHolderCheck final : public EventRunCheck {
     const bool is_paused = machine.is_paused() || machine.conditions.thread_stall().number != 0;
     if (is_paused)
       sentence += Sentence("; {} was paused, and may act when it wakes up", first.since.node);
-    report_clash(is_paused ? "paused_holder" : "two_holders", spec.from, sentence, first.since,
-                 hold.since);
+    report_clash(is_paused ? "paused_holder" : "two_holders", spec.from, sentence,
+                 {spec.from, first.since.at}, key, first.since, hold.since);
   }
 
   // A follower may well say that it has stepped down, so only the holder's own event counts.

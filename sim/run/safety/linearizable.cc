@@ -350,6 +350,9 @@ class LinearizableCheck final : public RunCheck, public RunListener {
                                     .with("check", property_of(store))});
     if (result.answer != Linearizability::no) return;
     report_.evidence.explanation = result.explanation;
+    for (const ClientOperation& op : operations) {
+      if (result.sentence.mentions(op.request)) report_.evidence.requests.push_back(op);
+    }
     report_.violations.push_back({property_of(store),
                                   result.sentence,
                                   run_.world.last_event(),

@@ -12,8 +12,16 @@
 
 namespace ballast::shrinking {
 
+// --- small_run.cc --------------------------------------------------------------------------------
+
+// Builds a small run around the violation's subjects, for nodes so slow that cutting down the large
+// one would take minutes. Returns whether such a run shows the failure.
+bool build_small_run(Search& search);
+
 // --- schedule.cc ---------------------------------------------------------------------------------
 
+// Returns the best scenario with explicit faults, as a shrunk run has them.
+Scenario with_explicit_faults(const Search& search);
 // Replaces triggers and selectors with the times and nodes at which the faults fired. Returns
 // whether the failure survives that.
 bool make_faults_explicit(Search& search);
@@ -45,6 +53,8 @@ void drop_clients(Search& search);
 
 // --- workload.cc ---------------------------------------------------------------------------------
 
+// Installs the script, and clears the settings whose effects it already contains.
+void use_script(Workload& workload, std::vector<ScriptedOperation> operations);
 // Replaces a random workload with the list of the operations that it began.
 void script_operations(Search& search);
 // An overwrite hides the loss of an earlier write, so that most runs with the bug look correct.
@@ -109,9 +119,6 @@ void round_times(Search& search);
 
 // --- search_again.cc -----------------------------------------------------------------------------
 
-// Tries one fault of each kind alone, in a short run. Many bugs need no more, and a slow program
-// leaves time for only a few dozen runs.
-void try_single_faults(Search& search);
 // Looks for the failure in ever smaller runs, by random edits.
 void search_again(Search& search);
 

@@ -14,7 +14,7 @@ constexpr std::size_t max_items_for_pairs = 24;
 
 }  // namespace
 
-bool make_faults_explicit(Search& search) {
+Scenario with_explicit_faults(const Search& search) {
   Scenario explicit_scenario = as_it_happened(search.scenario(), search.outcome());
   explicit_scenario.description.clear();
   // The scenario of a real bug expects nothing, so that it fails until the bug is fixed.
@@ -22,6 +22,11 @@ bool make_faults_explicit(Search& search) {
   if (is_meant_to_fail(search.scenario())) {
     explicit_scenario.expect = ExpectSpec{Verdict::violated, search.original().cause.property};
   }
+  return explicit_scenario;
+}
+
+bool make_faults_explicit(Search& search) {
+  const Scenario explicit_scenario = with_explicit_faults(search);
   // Event numbers shift with every removal, so faults are better scheduled by time alone. A fault
   // that followed an event of the same instant may have to move a nanosecond later for that, while
   // one at the very start must not miss the first messages. The last resort is to keep the numbers.

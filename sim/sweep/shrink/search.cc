@@ -22,10 +22,10 @@ constexpr std::uint64_t candidate_event_allowance = 20'000;
 constexpr std::uint64_t checker_step_allowance = 20'000;
 
 // Without the written scenario, this has to guess. A fault counts as a profile's if it is optional,
-// or if it disturbs messages at random from the start of the run.
-bool has_only_random_faults(const Scenario& failing, const Scenario* user_scenario) {
-  const auto looks_random = [](const Fault& fault) {
-    return fault.optional || (fault.at == Time{} && hits_messages_at_random(fault));
+// or if it disturbs messages at random from the start of the load.
+bool has_only_random_faults(const Scenario& failing, const Scenario* user_scenario, Time start) {
+  const auto looks_random = [&](const Fault& fault) {
+    return fault.optional || (fault.at <= start && hits_messages_at_random(fault));
   };
   return failing.has_random_faults &&
          (user_scenario != nullptr ? user_scenario->faults.empty()
@@ -46,7 +46,8 @@ OriginalFailure original_failure_of(const Scenario& failing, const RunOutcome& o
   SIM_ASSERT(!outcome.violations.empty(), "only a run with a violation can be shrunk");
   const Scenario& user_scenario =
       options.user_scenario != nullptr ? *options.user_scenario : failing;
-  const bool has_drawn_faults = has_only_random_faults(failing, options.user_scenario);
+  const bool has_drawn_faults =
+      has_only_random_faults(failing, options.user_scenario, outcome.workload_start);
   const bool has_fresh_keys = failing.workload && failing.workload->has_fresh_keys();
   return {.cause = cause_of(failing, outcome),
           .user_scenario = user_scenario,
@@ -102,7 +103,7 @@ ShrinkEnd Search::end() const {
   return budget_.milliseconds != 0 ? ShrinkEnd::time_over : ShrinkEnd::work_spent;
 }
 
-Evaluation Search::run_candidate(std::optional<Scenario> candidate) const {
+Evaluation Search::run_candidate(std::optional<Scenario> candidate, Recorder* recorder) const {
   Evaluation result;
   result.kind = Evaluation::Kind::invalid;
   if (!candidate || !is_valid(*candidate)) return result;
@@ -117,7 +118,7 @@ Evaluation Search::run_candidate(std::optional<Scenario> candidate) const {
         std::min(own_check->budget, best_.work + checker_step_allowance);
   }
   const WorkMeter meter;
-  RunOutcome found = run(*candidate, demands_of(*candidate));
+  RunOutcome found = run(*candidate, demands_of(*candidate), {.recorder = recorder});
   result.run.work = meter.units();
   candidate->budget = own_budget;
   candidate->check.linearizable = own_check;
@@ -128,12 +129,17 @@ Evaluation Search::run_candidate(std::optional<Scenario> candidate) const {
   return result;
 }
 
-Evaluation Search::evaluate(std::optional<Scenario> candidate) try {
-  Evaluation result = run_candidate(std::move(candidate));
+Evaluation Search::evaluate(std::optional<Scenario> candidate, Recorder* recorder) try {
+  Evaluation result = run_candidate(std::move(candidate), recorder);
   work_spent_ += result.run.work;
   return result;
 } catch (const Cancelled&) {
   return {};
+}
+
+void Search::count_trial() {
+  ++runs_;
+  if (progress_) progress_();
 }
 
 // Other threads may have run candidates beyond the last one that is consumed. Their work does not

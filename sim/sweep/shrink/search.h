@@ -96,7 +96,9 @@ class Search {
 
   // Runs a candidate, even if the budget is spent. The run counts only as work, and is not adopted.
   // It is `not_run` if the work is cancelled.
-  Evaluation evaluate(std::optional<Scenario> candidate);
+  Evaluation evaluate(std::optional<Scenario> candidate, Recorder* recorder = nullptr);
+  // Counts such a run among the trials.
+  void count_trial();
   // Evaluates the candidates in parallel. Once the search is over, the last ones are `not_run`.
   std::vector<Evaluation> evaluate_all(std::size_t count, const CandidateAt& candidate_at);
 
@@ -120,7 +122,7 @@ class Search {
  private:
   bool has_spent(Ratio share) const;
   // Several threads call this at once. Throws Cancelled.
-  Evaluation run_candidate(std::optional<Scenario> candidate) const;
+  Evaluation run_candidate(std::optional<Scenario> candidate, Recorder* recorder = nullptr) const;
   // Passes the evaluations to `consume` in order, until it returns false or the search is over.
   void evaluate_in_order(std::size_t count, const CandidateAt& candidate_at,
                          const std::function<bool(std::size_t, Evaluation)>& consume);

@@ -4,7 +4,6 @@
 // edit changes all later events, so a rare failure mostly vanishes, however small the edit is. A
 // large edit then has about the same chance as a small one, and gains far more. See decision 0037.
 #include <algorithm>
-#include <map>
 
 #include "sim/base/cancellation.h"
 #include "sim/run/round_trip.h"
@@ -158,54 +157,7 @@ void attempt_descent(Search& search, const EditLimits& limits, std::uint64_t att
   return;  // A pass was recording a run. The caller still has to choose among the attempts.
 }
 
-// Keeps only one fault. The clients get at most `margin` before it, and as much between its end and
-// their final reads or the end of the run.
-Scenario with_single_fault(Scenario scenario, const Fault& fault, Duration margin) {
-  scenario.faults = {fault};
-  const std::optional<Workload>& workload = scenario.workload;
-  if (!workload || workload->script) return scenario;
-  const auto shorten = [&](Time from, Time to) {
-    if (from < to && to - from > margin) cut_time_span(scenario, from + margin, to - from - margin);
-  };
-  const Time end = saturating_add(fault.at, fault.lasts.value_or(Duration{}));
-  shorten(end, workload->has_final_reads_within_duration() ? *workload->final_reads->at
-                                                           : Time{} + scenario.duration);
-  shorten(Time{} + workload->earliest_start(), fault.at);
-  return scenario;
-}
-
 }  // namespace
-
-// The first trial of a kind takes its last fault, which is the closest to the violation. Further
-// trials take earlier ones, under other seeds.
-void try_single_faults(Search& search) {
-  constexpr std::size_t trials_per_kind = 6;
-  constexpr Ratio share_of_budget{1, 4};
-  constexpr std::int64_t margin_in_timeouts = 2;
-  const Scenario base = without_event_numbers(search.scenario());
-  if (base.faults.size() <= tiny_run.faults) return;
-  std::vector<std::vector<const Fault*>> kinds;
-  std::map<std::size_t, std::size_t> places;
-  for (auto fault = base.faults.rbegin(); fault != base.faults.rend(); ++fault) {
-    const auto [place, is_new] = places.try_emplace(fault->action.index(), kinds.size());
-    if (is_new) kinds.emplace_back();
-    kinds[place->second].push_back(&*fault);
-  }
-  const Duration margin =
-      std::min(inactivity_timeout_of(base), max_estimated_wait) * margin_in_timeouts;
-  const Spacing spacing = search.spacing();
-  const auto candidate_at = [&](std::size_t i) {
-    const std::vector<const Fault*>& faults = kinds[i % kinds.size()];
-    const std::size_t trial = i / kinds.size();
-    const Fault& fault = *faults[trial % faults.size()];
-    Scenario candidate = with_single_fault(base, fault, margin);
-    if (!spacing.allows(candidate)) (candidate = base).faults = {fault};
-    candidate.seed += trial;
-    return candidate;
-  };
-  search.try_each(kinds.size() * trials_per_kind, candidate_at,
-                  {.max_work = search.share_of_budget(share_of_budget)});
-}
 
 // A descent may end in a run from which no edit leads on. Starting over is then more likely to help
 // than more patience, as long as the budget can pay for a whole descent.

@@ -43,7 +43,6 @@ constexpr auto preparing_passes = std::to_array<Pass>({
     {end_at_violation},
     {split_swizzles},
     // These passes need few runs, which is all that slow programs can afford.
-    {try_single_faults},
     {drop_fault_kinds, if_runs_are_expensive},
     {end_at_violation},
     {keep_named_operations},
@@ -115,6 +114,7 @@ void run_rounds(Search& search) {
 }  // namespace
 
 bool run_strategy(Search& search) {
+  if (!search.scenario().all_have(Ability::quick_runs) && build_small_run(search)) return true;
   if (!make_faults_explicit(search)) return false;
   run_passes(search, preparing_passes);
   run_rounds(search);

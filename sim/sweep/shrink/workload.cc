@@ -14,18 +14,6 @@
 namespace ballast::shrinking {
 namespace {
 
-// Installs the script, and clears the settings whose effects it already contains.
-void use_script(Workload& workload, std::vector<ScriptedOperation> operations) {
-  workload.script = std::move(operations);
-  workload.arrivals = (workload.test_template ? Workload::for_template() : Workload{}).arrivals;
-  workload.operations = {};
-  workload.start.reset();
-  workload.stop.reset();
-  workload.final_reads.reset();
-  workload.read_after_restart = false;
-  workload.spread_reads = workload.sticky = workload.read_back = workload.write_once = false;
-}
-
 // A revealing workload draws its number of writes. Too few miss the moment in which a fault does
 // harm, and too many make each run slow. So the limit grows with the faults and the requests.
 std::uint64_t draw_write_count(const Search& search, Stream& random) {
@@ -99,6 +87,17 @@ Scenario with_revealing_workload(const Search& search, Operation update, Stream 
 }
 
 }  // namespace
+
+void use_script(Workload& workload, std::vector<ScriptedOperation> operations) {
+  workload.script = std::move(operations);
+  workload.arrivals = (workload.test_template ? Workload::for_template() : Workload{}).arrivals;
+  workload.operations = {};
+  workload.start.reset();
+  workload.stop.reset();
+  workload.final_reads.reset();
+  workload.read_after_restart = false;
+  workload.spread_reads = workload.sticky = workload.read_back = workload.write_once = false;
+}
 
 void script_operations(Search& search) {
   if (!search.scenario().workload || search.scenario().workload->script) return;

@@ -61,6 +61,13 @@ BrokenRule unreadable_message(std::string_view why, std::string_view text) {
           .is_wrong_setting = true};
 }
 
+std::vector<std::string> values_within(const Value& details) {
+  if (details.is(Value::Kind::string) || details.is(Value::Kind::number)) return {details.text};
+  std::vector<std::string> values;
+  for (const Value& each : details.children) values.append_range(values_within(each));
+  return values;
+}
+
 BrokenRule failed_assertion(const AssertionTally& tally, const Value& body) {
   const bool is_unreachable = tally.kind == AssertionKind::unreachable;
   std::string detail =
@@ -75,7 +82,8 @@ BrokenRule failed_assertion(const AssertionTally& tally, const Value& body) {
   return {.rule = {name_of(tally.kind), "the assertion"},
           .detail = detail,
           .promise = tally.message,
-          .known_as = FailureName::of_assertion(tally.message).suggested_entry};
+          .known_as = FailureName::of_assertion(tally.message).suggested_entry,
+          .values = values_within(get(body, "details"))};
 }
 
 std::optional<BrokenRule> apply_assertion(const Value& body, const KnownFailures& known,

@@ -91,8 +91,12 @@ class StartLogs {
 // ended.
 class FirstStart final : public Observer {
  public:
-  FirstStart(const Scenario& scenario, Reader& r)
-      : scenario_(scenario), r_(r), world_(build_world(scenario)) {}
+  enum class Logs : std::uint8_t { kept, dropped };
+  FirstStart(const Scenario& scenario, Reader& r, Logs logs)
+      : scenario_(scenario),
+        r_(r),
+        keeps_logs_(logs == Logs::kept),
+        world_(build_world(scenario)) {}
 
   std::optional<Duration> run() try {
     world_.observe(this);
@@ -117,6 +121,7 @@ class FirstStart final : public Observer {
     return std::nullopt;
   }
 
+  const World& world() const { return world_; }
   bool has_setup_message() const { return setup_at_.has_value(); }
   const std::string& violation() const { return violation_; }
   // Returns what the group had done when it was ready, however long the trial went on after that.
@@ -190,7 +195,7 @@ class FirstStart final : public Observer {
   void report(NodeId node, std::string why) {
     const NodeGroup& group = group_of(node);
     if (!reported_.insert(group.name).second) return;
-    why += logs_.keep(node, scenario_.name);
+    if (keeps_logs_) why += logs_.keep(node, scenario_.name);
     if (why.contains("::1"))
       why += "; a node has no IPv6 address, so use 127.0.0.1 or [::] in place of ::1";
     const std::set<Note> warnings = report_of(group.name).warnings;
@@ -203,6 +208,7 @@ class FirstStart final : public Observer {
 
   const Scenario& scenario_;
   Reader& r_;
+  bool keeps_logs_;
   World world_;
   NodeId booting_{1};  // The nodes boot in the order of their numbers.
   StartLogs logs_;
@@ -251,7 +257,27 @@ void keep_trial(NodeGroup& group, std::uint64_t digest, const std::set<std::stri
   for (NodeVariant& variant : group.variants) settings_of(variant.config)->survived_gaps = gaps;
 }
 
+// The seed is fixed, so that all runs of a scenario get the same answer.
+Scenario without_requests_and_faults(Scenario scenario) {
+  scenario.seed = 1;
+  scenario.faults.clear();
+  if (scenario.workload) scenario.workload->script.emplace();
+  if (scenario.workload) scenario.workload->final_reads.reset();
+  return scenario;
+}
+
 }  // namespace
+
+std::string start_servers(const Scenario& scenario,
+                          const std::function<void(const World&)>& when_ready) {
+  Problems problems;
+  Reader r(problems, "scenario");
+  const Scenario idle = without_requests_and_faults(scenario);
+  FirstStart start(idle, r, FirstStart::Logs::dropped);
+  if (!start.run()) return problems.sorted().front().sentence;
+  if (start.violation().empty()) when_ready(start.world());
+  return {};
+}
 
 std::string trial_json(const Scenario& scenario) {
   std::string json;
@@ -279,15 +305,11 @@ void recall_trial(Scenario& scenario, const Value& trial) {
   }
 }
 
-// The seed is fixed, so that all runs of a scenario get the same answer.
 std::optional<Duration> await_servers(Scenario& scenario, Reader& r) {
   if (std::ranges::any_of(scenario.groups, is_unstarted)) return Duration{};
-  Scenario idle = scenario;
-  idle.seed = 1;
-  idle.faults.clear();
-  if (idle.workload) idle.workload->script.emplace();
-  if (idle.workload) idle.workload->final_reads.reset();
-  FirstStart start(idle, r);
+  Scenario idle = without_requests_and_faults(scenario);
+  idle.kept_disks.reset();  // The digests cover all that a first start runs.
+  FirstStart start(idle, r, FirstStart::Logs::kept);
   const std::optional<Duration> ready = start.run();
   bool good = ready.has_value();
   for (NodeGroup& group : scenario.groups)
@@ -304,6 +326,7 @@ std::optional<Duration> await_servers(Scenario& scenario, Reader& r) {
     if (!group.program) continue;
     const ProgramReport& report = start.ready_report_of(group.name);
     keep_trial(group, digest_of_files(report.executed), report.survived_gaps);
+    settings_of(group.config)->keeps_files = report.keeps_files;
     if (report.uses_udp) group.abilities.add(Ability::datagrams);
   }
   constexpr Duration unit{100'000'000};
