@@ -19,8 +19,10 @@ struct ClockJump {
   Duration by;
   std::string why_idle() const { return by == Duration{} ? "by is 0" : ""; }
   static constexpr std::string_view name = "clock_jump";
-  static constexpr FaultProperties properties{
-      .hits_machine = true, .instant = true, .phrase = "{}'s clock jumped"};
+  static constexpr FaultProperties properties{.family = FaultFamily::clock,
+                                              .hits_machine = true,
+                                              .instant = true,
+                                              .phrase = "{}'s clock jumped"};
   static constexpr std::string_view doc =
       "Sets the nodes' clocks forward, or back. Running timers are not affected. Has no duration.";
   static constexpr auto fields =
@@ -34,7 +36,8 @@ struct ClockDrift {
   Selector nodes;
   std::int64_t ppm = 0;
   static constexpr std::string_view name = "clock_drift";
-  static constexpr FaultProperties properties{.hits_machine = true, .phrase = "{}'s clock drifted"};
+  static constexpr FaultProperties properties{
+      .family = FaultFamily::clock, .hits_machine = true, .phrase = "{}'s clock drifted"};
   static constexpr std::string_view doc =
       "The nodes' clocks, and the timers that they set, run fast or slow until the fault ends.";
   static constexpr auto fields =
@@ -51,7 +54,7 @@ struct ClockStrobe {
   Duration period = 100_ms;
   std::string why_idle() const { return by == Duration{} ? "by is 0" : ""; }
   static constexpr std::string_view name = "clock_strobe";
-  static constexpr FaultProperties properties{.hits_machine = true};
+  static constexpr FaultProperties properties{.family = FaultFamily::clock, .hits_machine = true};
   static constexpr std::string_view doc =
       "The nodes' clocks jump forward and, one period later, back again. This repeats until the "
       "fault ends, and leaves no offset.";
@@ -67,7 +70,7 @@ struct ClockFreeze {
   Selector nodes;
   bool catch_up = true;
   static constexpr std::string_view name = "clock_freeze";
-  static constexpr FaultProperties properties{.hits_machine = true};
+  static constexpr FaultProperties properties{.family = FaultFamily::clock, .hits_machine = true};
   static constexpr std::string_view doc =
       "The nodes' clocks stop until the fault ends. Timers keep running.";
   static constexpr auto fields =

@@ -16,7 +16,8 @@ struct RateChange {
   Ratio factor{10, 1};
   Selector clients = Selector::group("client");
   static constexpr std::string_view name = "rate";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::clients,
+  static constexpr FaultProperties properties{.family = FaultFamily::load,
+                                              .needs = FaultNeeds::clients,
                                               .phrase = "{} changed their request rate"};
   static constexpr std::string_view doc =
       "Multiplies the clients' request rate until the fault ends; a factor below 1 reduces it. A "
@@ -34,7 +35,8 @@ struct DoubleSubmit {
   SecondServer to = SecondServer::next;
   std::string why_idle() const { return share.is_zero() ? "share is 0" : ""; }
   static constexpr std::string_view name = "double_submit";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::clients};
+  static constexpr FaultProperties properties{.family = FaultFamily::load,
+                                              .needs = FaultNeeds::clients};
   static constexpr std::string_view doc =
       "Clients send two copies of a request at once, with the same sequence number. A server that "
       "does not recognise the duplicate executes it again.";

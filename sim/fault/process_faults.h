@@ -27,7 +27,8 @@ struct Crash {
   bool refuse = false;       // Only the process dies, and its machine refuses connections.
   std::optional<Duration> power_loss_after{};
   static constexpr std::string_view name = "crash";
-  static constexpr FaultProperties properties{.hits_machine = true, .phrase = "{} crashed"};
+  static constexpr FaultProperties properties{
+      .family = FaultFamily::restart, .hits_machine = true, .phrase = "{} crashed"};
   static constexpr std::string_view doc =
       "The nodes go down and lose their volatile state and their unflushed records. With a "
       "duration, they then restart from their durable records, unless another fault keeps them "
@@ -83,7 +84,8 @@ struct CrashAtWrite {
   std::optional<Duration> down{};
   std::string of{};
   static constexpr std::string_view name = "crash_at_write";
-  static constexpr FaultProperties properties{.hits_machine = true, .ability = Ability::disk};
+  static constexpr FaultProperties properties{
+      .family = FaultFamily::restart, .hits_machine = true, .ability = Ability::disk};
   static constexpr std::string_view doc =
       "Each node crashes during a step that writes, before the step's messages are sent. Records "
       "of earlier steps are durable. The fault stays armed until it fires or ends.";
@@ -111,7 +113,7 @@ struct CrashLoop {
   Duration up = 5_ms;
   bool keep_memory = false;  // Spares nodes, so that a majority keeps its state.
   static constexpr std::string_view name = "crash_loop";
-  static constexpr FaultProperties properties{.hits_machine = true};
+  static constexpr FaultProperties properties{.family = FaultFamily::restart, .hits_machine = true};
   static constexpr std::string_view doc =
       "A restart storm: the nodes repeatedly crash, restart and soon crash again. They stay up "
       "after the last restart, or when the fault ends.";
@@ -130,7 +132,8 @@ struct GracefulStop {
   Duration grace = default_grace_period;
   std::string version = {};
   static constexpr std::string_view name = "stop";
-  static constexpr FaultProperties properties{.hits_machine = true, .phrase = "{} got SIGTERM"};
+  static constexpr FaultProperties properties{
+      .family = FaultFamily::restart, .hits_machine = true, .phrase = "{} got SIGTERM"};
   static constexpr std::string_view doc =
       "A graceful stop: the nodes get SIGTERM. A node without a handler ends at once. Its machine "
       "keeps all that it has written, and refuses connections. The nodes restart when the fault "
@@ -157,7 +160,8 @@ struct RollingRestart {
   Duration wait{};
   std::string version = {};
   static constexpr std::string_view name = "rolling_restart";
-  static constexpr FaultProperties properties{.hits_machine = true, .instant = true};
+  static constexpr FaultProperties properties{
+      .family = FaultFamily::restart, .hits_machine = true, .instant = true};
   static constexpr std::string_view doc =
       "Stops the nodes gracefully and starts them again, one at a time. A run records one `stop` "
       "for each node. The fault ends after the wait for the last node. Has no duration.";
@@ -184,8 +188,10 @@ struct RollingRestart {
 struct Restart {
   Selector nodes;
   static constexpr std::string_view name = "restart";
-  static constexpr FaultProperties properties{
-      .hits_machine = true, .needs = FaultNeeds::down_nodes, .instant = true};
+  static constexpr FaultProperties properties{.family = FaultFamily::restart,
+                                              .hits_machine = true,
+                                              .needs = FaultNeeds::down_nodes,
+                                              .instant = true};
   static constexpr std::string_view doc =
       "Boots crashed nodes again; nodes that are up are left alone. Has no duration.";
   static constexpr auto fields =
@@ -272,7 +278,7 @@ struct Wipe {
   Selector nodes;
   bool bounded = true;  // The run damages the disks of at most a minority.
   static constexpr std::string_view name = "wipe";
-  static constexpr FaultProperties properties{.hits_machine = true};
+  static constexpr FaultProperties properties{.family = FaultFamily::restart, .hits_machine = true};
   static constexpr std::string_view doc =
       "The nodes crash and lose all durable state, but keep their identity. They restart as after "
       "a crash. Outside the model of algorithms that rely on their disks.";
@@ -289,7 +295,7 @@ struct Rollback {
   std::optional<std::uint64_t> records{};
   bool bounded = true;  // The run damages the disks of at most a minority.
   static constexpr std::string_view name = "rollback";
-  static constexpr FaultProperties properties{.hits_machine = true};
+  static constexpr FaultProperties properties{.family = FaultFamily::restart, .hits_machine = true};
   static constexpr std::string_view doc =
       "The nodes crash, and their disks revert to an older state, as if restored from a backup. "
       "They restart as after a crash. Outside the model of algorithms that rely on their disks.";
@@ -332,8 +338,10 @@ struct Administer {
   // Returns Command::value. REQUIRES that `node` has been resolved.
   std::int64_t value() const;
   static constexpr std::string_view name = "administer";
-  static constexpr FaultProperties properties{
-      .hits_machine = true, .ability = Ability::commands, .instant = true};
+  static constexpr FaultProperties properties{.family = FaultFamily::command,
+                                              .hits_machine = true,
+                                              .ability = Ability::commands,
+                                              .instant = true};
   static constexpr std::string_view doc =
       "An operator's action: each node handles an administrative command, as if a client had sent "
       "it. A real server gets it from the first client. The result says what became of it. Unless "

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string_view>
 
+#include "sim/base/describe.h"
 #include "sim/fault/ability.h"
 
 namespace ballast {
@@ -20,11 +21,16 @@ enum class FaultNeeds : std::uint8_t {
   clients,         // The fault acts on clients, so a diagnosis does not blame a server for it.
 };
 
+// What a fault does to a system. A sweep tells failures apart by the families that they need. Under
+// `silence`, messages and nodes are only late or missing.
+BALLAST_ENUM(FaultFamily, silence, restart, disk, clock, load, command);
+
 // Three more properties depend on a fault's options, so a kind that has them defines a function:
 //   - is_outside_fault_model() says whether it breaks the algorithms' assumptions about disks.
 //   - own_duration() returns the time after which it ends by itself.
 //   - why_idle() says why it does nothing, even to nodes that have its ability.
 struct FaultProperties {
+  FaultFamily family = FaultFamily::silence;
   // The fault acts on the process, the disk or the clock of its `nodes`, and not on their links.
   bool hits_machine = false;
   FaultNeeds needs = FaultNeeds::nothing;

@@ -45,7 +45,8 @@ struct WriteError {
   std::uint64_t nth = 1;
   std::optional<Duration> down{};
   static constexpr std::string_view name = "write_error";
-  static constexpr FaultProperties properties{.hits_machine = true, .ability = Ability::disk};
+  static constexpr FaultProperties properties{
+      .family = FaultFamily::restart, .hits_machine = true, .ability = Ability::disk};
   static constexpr std::string_view doc =
       "A write fails and the node crashes itself, as databases do after a failed flush. All "
       "unflushed records are lost, and the step's messages are not sent. An algorithm that "
@@ -64,8 +65,10 @@ struct WriteError {
 struct DiskFull {
   Selector nodes;
   static constexpr std::string_view name = "disk_full";
-  static constexpr FaultProperties properties{
-      .hits_machine = true, .ability = Ability::disk, .phrase = "{}'s disk was full"};
+  static constexpr FaultProperties properties{.family = FaultFamily::disk,
+                                              .hits_machine = true,
+                                              .ability = Ability::disk,
+                                              .phrase = "{}'s disk was full"};
   static constexpr std::string_view doc =
       "Every write fails until the fault ends, and the node crashes itself at the first one. It "
       "restarts when there is room again; if restarted earlier, it crashes again at the next "
@@ -78,7 +81,8 @@ struct LyingDisk {
   Selector nodes;
   bool bounded = true;  // The run damages the disks of at most a minority.
   static constexpr std::string_view name = "lying_disk";
-  static constexpr FaultProperties properties{.hits_machine = true, .ability = Ability::disk};
+  static constexpr FaultProperties properties{
+      .family = FaultFamily::disk, .hits_machine = true, .ability = Ability::disk};
   static constexpr std::string_view doc =
       "Flushes report success at once, but nothing is durable before the fault ends: a crash "
       "during the fault loses acknowledged writes. Outside the model of algorithms that rely on "
@@ -97,7 +101,8 @@ struct BitRot {
   bool bounded = true;  // The run damages the disks of at most a minority.
   std::string file{};
   static constexpr std::string_view name = "bit_rot";
-  static constexpr FaultProperties properties{.hits_machine = true,
+  static constexpr FaultProperties properties{.family = FaultFamily::disk,
+                                              .hits_machine = true,
                                               .needs = FaultNeeds::durable_record,
                                               .ability = Ability::disk,
                                               .instant = true};

@@ -10,6 +10,15 @@ std::optional<Time> ServerActivity::leader_since() const {
   return since < Time::max() ? std::optional(since) : std::nullopt;
 }
 
+void drop_orphans(std::vector<Fault>& faults) {
+  const auto is_orphan = [&](const Fault& fault) {
+    return fault.after && !std::ranges::contains(faults, fault.after->fault, &Fault::id);
+  };
+  for (auto each = faults.begin();
+       (each = std::ranges::find_if(faults, is_orphan)) != faults.end();)
+    faults.erase(each);
+}
+
 Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome) {
   Scenario happened = scenario;
   if (happened.workload && !happened.workload->script)
@@ -28,14 +37,7 @@ Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome) {
     }
   }
   // A rolling restart is recorded as its stops, so a fault that still waited for it has no trigger.
-  const auto is_orphan = [&](const Fault& fault) {
-    return fault.after && std::ranges::count(happened.faults, fault.after->fault, &Fault::id) == 0;
-  };
-  for (auto each = happened.faults.begin(); each != happened.faults.end();) {
-    if (!is_orphan(*each++)) continue;
-    happened.faults.erase(each - 1);
-    each = happened.faults.begin();
-  }
+  drop_orphans(happened.faults);
   return happened;
 }
 

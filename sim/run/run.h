@@ -243,4 +243,7 @@ Scenario without_event_numbers(Scenario scenario, Duration delay = 1_ns);
 World build_world(const Scenario& scenario);
 World build_world(const Scenario& scenario, Duration workload_start);
 
+// Removes the faults that wait for one which the list lacks.
+void drop_orphans(std::vector<Fault>& faults);
+
 }  // namespace ballast

@@ -7,6 +7,7 @@
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
 #include "sim/output/result.h"
+#include "sim/trials/cause.h"
 
 namespace ballast {
 namespace {
@@ -78,6 +79,10 @@ std::string csv_prefix(const SweepPlan& plan, std::uint64_t cell) {
   return cell_columns(plan, plan.cells[cell].file, plan.cells[cell].values);
 }
 
+std::string FailureKind::id_of_rest() const {
+  return failure_id({.algorithms = id, .property = property, .code = to_json(needs)});
+}
+
 void SweepTotals::add(const SweepRun& run) {
   const RunRow& row = run.row;
   const std::uint64_t cell = row.run % cells.size();
@@ -94,7 +99,21 @@ void SweepTotals::add_kind(FailureKind kind) {
   FailureKind* known = find(kind.id);
   if (known == nullptr) return kinds.push_back(std::move(kind));
   if (kind.first.run < known->first.run) std::swap(*known, kind);
+  if (!known->symptom.empty() && !kind.symptom.empty() && !known->is_like(kind)) {
+    kind.id = known->id_of_rest();  // Two shards have shrunk runs that need different faults.
+    return add_kind(std::move(kind));
+  }
   known->runs += kind.runs;
+  if (known->later_runs.size() < FailureKind::max_later_runs &&
+      std::cmp_less(known - kinds.data(), max_recorded_kinds))
+    known->later_runs.push_back(std::move(kind.first));
+}
+
+void SweepTotals::insert(FailureKind kind) {
+  const auto place = std::ranges::upper_bound(
+      kinds, kind.first.run, {}, [](const FailureKind& each) { return each.first.run; });
+  kinds.insert(place, std::move(kind));
+  index_by_id_.clear();
 }
 
 FailureKind* SweepTotals::find(const std::string& id) {
@@ -132,12 +151,13 @@ std::vector<GoalTotal> SweepTotals::goals() const {
   return all;
 }
 
-void SweepTotals::join_kinds_by_signature() {
+void SweepTotals::join_alike_kinds() {
   if (kinds.size() > max_recorded_kinds) return;
   index_by_id_.clear();
   for (FailureKind& kind : std::exchange(kinds, {})) {
-    const auto first = std::ranges::find(kinds, kind.signature, &FailureKind::signature);
-    if (first == kinds.end() || kind.signature.empty()) {
+    const auto first =
+        std::ranges::find_if(kinds, [&](const auto& each) { return each.is_like(kind); });
+    if (first == kinds.end()) {
       kinds.push_back(std::move(kind));
     } else {
       first->runs += kind.runs;

@@ -29,10 +29,13 @@ std::string run_columns_line(const SweepPlan& plan, const JudgedRun& run);
 std::string csv_header(const SweepPlan& plan);
 std::string csv_prefix(const SweepPlan& plan, std::uint64_t cell);
 
-// A distinct failure: all violated runs with one cause. All members but `runs` and `joined_ids`
-// describe the first of these runs. Once that is shrunk, the sentence, the kinds of faults and the
-// story are those of the shrunk run.
+// A distinct failure: violated runs with one cause that are not known to need different faults; see
+// results/needs.h. The members describe the first of these runs. Once that is shrunk, the sentence,
+// the kinds of faults and the story are those of the shrunk run.
 struct FailureKind {
+  // So many of the later runs may be rerun to see whether they show another bug.
+  static constexpr std::size_t max_later_runs = 63;
+
   std::string id;
   std::string property;
   std::string fault_kinds;
@@ -41,16 +44,27 @@ struct FailureKind {
   ExampleRun first;
   // Describes the smallest schedule found. It is empty if the failure was not shrunk.
   std::string shrunk_schedule;
-  // Holds the shrunk_signature(), if the run had random faults and shrinking has finished.
-  std::string signature = {};
-  // SweepTotals::join_kinds_by_signature() has merged these kinds into this one.
+  // These two are set once shrinking has finished. See symptom_id() and needs_of().
+  std::string symptom = {};
+  std::vector<FaultFamily> needs = {};
+  std::vector<ExampleRun> later_runs = {};
+  // The first run is recorded without the faults of these families, which other failures need.
+  std::vector<FaultFamily> left_out = {};
+  // SweepTotals::join_alike_kinds() has merged these kinds into this one.
   std::vector<std::string> joined_ids = {};
-  // A failure of real servers has a short story here, which the terminal shows.
+  // The terminal shows these lines; see in_short().
   std::vector<std::string> story = {};
   std::string known_as = {};  // See Violation::known_as.
   // Ctrl-C came before the failure had its folder. Such a part is incomplete, so no file stores
   // this.
   bool is_recording_interrupted = false;
+
+  // Whether shrinking has shown that both have the same symptom and need the same faults.
+  bool is_like(const FailureKind& other) const {
+    return !symptom.empty() && symptom == other.symptom && needs == other.needs;
+  }
+  // Returns the id for those runs of this kind that turn out to need other faults.
+  std::string id_of_rest() const;
 
   static constexpr auto fields = Fields{field("id", &FailureKind::id).needed(),
                                         field("property", &FailureKind::property).needed(),
@@ -59,7 +73,9 @@ struct FailureKind {
                                         field("cell", &FailureKind::cell).needed(),
                                         field("first", &FailureKind::first).needed(),
                                         field("shrunk", &FailureKind::shrunk_schedule).needed(),
-                                        field("signature", &FailureKind::signature),
+                                        field("symptom", &FailureKind::symptom),
+                                        field("needs", &FailureKind::needs),
+                                        field("later", &FailureKind::later_runs),
                                         field("same", &FailureKind::joined_ids),
                                         field("story", &FailureKind::story),
                                         field("known_as", &FailureKind::known_as)};
@@ -83,11 +99,12 @@ struct SweepTotals {
   // Counts a run whose repetition had another outcome.
   void note_divergence(const ExampleRun& example);
 
-  // One bug may fail with several ids, whose runs then shrink to the same signature. This function
-  // merges each kind into the first one with its signature. It does nothing if there are more than
-  // max_recorded_kinds, since the others were not shrunk. Call it after the last add(): rows and
-  // runs.csv keep the ids that the runs had before shrinking.
-  void join_kinds_by_signature();
+  // Adds a kind with a new id at the place of its first run.
+  void insert(FailureKind kind);
+  // One bug may fail with several ids. This function merges each kind into the first one that is
+  // like it. It does nothing if there are more than max_recorded_kinds, since the others were not
+  // shrunk. Call it after the last add(): rows and runs.csv keep the ids that the runs had before.
+  void join_alike_kinds();
 
   CellTotals sum() const;
   // Adds up the coverage goals of all cells.

@@ -72,16 +72,9 @@ std::string failure_id(const Cause& cause) {
   return to_hex(hash.value()).substr(0, 12);
 }
 
-std::string shrunk_signature(Cause cause, const Scenario& shrunk, const RunOutcome& outcome) {
+std::string symptom_id(Cause cause) {
   if (is_missed_write(cause.code)) cause.code.clear();
-  const auto has_fault_named = [&](std::string_view prefix) {
-    return std::ranges::any_of(shrunk.faults, [&](const Fault& fault) {
-      return name_of(fault.action).starts_with(prefix);
-    });
-  };
-  return joined({failure_id(cause), outcome.counters.restarts > 0 ? "restart" : "",
-                 has_fault_named("clock") ? "clock" : "",
-                 has_fault_named(Administer::name) ? "operator" : ""});
+  return failure_id(cause);
 }
 
 }  // namespace ballast

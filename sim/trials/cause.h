@@ -36,10 +36,7 @@ bool is_meant_to_fail(const Scenario& scenario);
 // does not affect it.
 std::string failure_id(const Cause& cause);
 
-// Returns a key under which shrunk failures are reported as one bug. It holds the `cause` from
-// before shrinking, because two bugs may shrink to the same run. Stale reads, lost writes and
-// similar anomalies count as the same. The key also says whether the shrunk run has a restart, a
-// clock fault or an operator's command.
-std::string shrunk_signature(Cause cause, const Scenario& shrunk, const RunOutcome& outcome);
+// Returns the same, except that stale reads, lost writes and similar anomalies share one id.
+std::string symptom_id(Cause cause);
 
 }  // namespace ballast

@@ -107,8 +107,16 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
     add_line((kind.shrunk_schedule.empty() ? "  " : "  shrunk: ") + kind.first.sentence);
     if (!kind.shrunk_schedule.empty())
       add_line("  smallest schedule found: " + kind.shrunk_schedule);
-    // The story begins with the sentence above.
-    for (std::size_t i = 1; i < kind.story.size(); ++i) add_line("    " + kind.story[i]);
+    // The story begins with the sentence above. Of a long one, only the end is shown.
+    constexpr std::size_t max_story_lines = 45, last_story_lines = 12;
+    const bool is_long = kind.story.size() > max_story_lines;
+    if (is_long) {
+      add_verbatim_line(formatted("the whole story: {}/{}/violation.md; it ends:",
+                                  visible(result_path), failure_folder(kind)));
+    }
+    for (std::size_t i = is_long ? kind.story.size() - last_story_lines : 1; i < kind.story.size();
+         ++i)
+      add_line("    " + kind.story[i]);
     if (!kind.known_as.empty()) add_verbatim_line(set_aside_advice(kind.known_as));
     if (kind.is_recording_interrupted) {
       add_line("  not recorded yet; --resume records it, and this command repeats the run:");

@@ -177,8 +177,8 @@ std::optional<Note> copy_failures(const std::vector<FoundPart>& parts, const Swe
   for (const FailureKind& kind : totals.recorded_kinds()) {
     for (const FoundPart& each : parts) {
       for (const FailureKind& theirs : each.part.totals.kinds) {
-        if (theirs.id != kind.id || theirs.first.run != kind.first.run) continue;
-        const fs::path from = fs::path(each.folder) / failure_folder(kind);
+        if (theirs.first.run != kind.first.run) continue;
+        const fs::path from = fs::path(each.folder) / failure_folder(theirs);
         std::error_code error;
         if (!fs::is_directory(from, error))
           return Note("missing_failure", from.string() + " is missing").with("part", each.folder);
@@ -218,7 +218,7 @@ SweepPart join_parts(const std::vector<FoundPart>& parts) {
     whole.totals.add(parts[i].part.totals);
     whole.rows += parts[i].part.rows;
   }
-  whole.totals.join_kinds_by_signature();
+  whole.totals.join_alike_kinds();
   return whole;
 }
 

@@ -10,6 +10,7 @@
 #include "sim/output/files/manifest.h"
 #include "sim/sweep/engine.h"
 #include "sim/sweep/results/files.h"
+#include "sim/sweep/results/needs.h"
 #include "sim/sweep/results/shrunk.h"
 #include "sim/sweep/shrink/shrink.h"
 #include "sim/trials/wall_clock.h"
@@ -42,9 +43,7 @@ bool write_shrunk(FailureKind& kind, const ShrinkResult& shrunk, const SweepPlan
     kind.first.sentence = Names(shrunk.scenario).brief(shrunk.outcome.violations.front().sentence);
     if (kind.fault_kinds != random_fault_kinds)
       kind.fault_kinds = fired_fault_kinds(shrunk.outcome);
-    kind.story.clear();
-    if (recorded->story && !shrunk.scenario.all_have(Ability::visible_steps))
-      kind.story = in_short(*recorded->story);
+    kind.story = recorded->story ? in_short(*recorded->story) : std::vector<std::string>();
   } catch (const Cancelled&) {
     const ShrunkFiles files = shrunk_files_without_story(shrunk);
     directory.write(folder + "shrunk.json", files.scenario);
@@ -71,9 +70,10 @@ bool shrink_failure(FailureKind& kind, const LoadedPlan& loaded, const Scenario&
         formatted(" ({}{})", to_text(shrunk.ended),
                   shrunk.ended == ShrinkEnd::interrupted ? "" : "; --shrink TIME gives it more");
   }
-  if (failing.has_random_faults && shrunk.is_complete())
-    kind.signature =
-        shrunk_signature(cause_of(failing, recorded.outcome), shrunk.scenario, shrunk.outcome);
+  if (shrunk.is_complete()) {
+    kind.symptom = symptom_id(cause_of(failing, recorded.outcome));
+    kind.needs = needs_of(shrunk);
+  }
   return true;
 }
 
@@ -86,7 +86,7 @@ struct FailingSeed {
 std::optional<FailingSeed> record_failure(const LoadedPlan& loaded, const FailureKind& kind,
                                           const ResultDirectory& directory) try {
   const GracePeriod grace;
-  Scenario scenario = loaded.cells[kind.cell].scenario_of(kind.first.seed, kind.first.variant);
+  Scenario scenario = scenario_without(kind.left_out, loaded, kind.first);
   RecordedRun recorded =
       record_run(scenario, failure_options(loaded.plan), directory, failure_folder(kind) + "/");
   return FailingSeed{std::move(scenario), std::move(recorded)};
@@ -99,23 +99,30 @@ std::optional<FailingSeed> record_failure(const LoadedPlan& loaded, const Failur
 void write_failures(const LoadedPlan& loaded, SweepTotals& totals,
                     const SweepRecordOptions& options, const std::string& manifest,
                     WorkerPool& pool, const ResultDirectory& directory) {
-  for (FailureKind& kind : totals.recorded_kinds()) {
+  // A kind may give rise to another, which comes later in the list.
+  for (std::size_t i = 0; i < totals.recorded_kinds().size(); ++i) {
+    FailureKind& kind = totals.kinds[i];
     const std::optional<FailingSeed> failing = record_failure(loaded, kind, directory);
     kind.is_recording_interrupted = !failing;
     if (!failing) continue;
     const auto& [scenario, recorded] = *failing;
     directory.write(failure_folder(kind) + "/manifest.json", manifest);
     // The recorded run must reproduce the failure that the sweep counted.
-    const bool is_reproduced = recorded.outcome.verdict == Verdict::violated &&
-                               !recorded.diverged &&
-                               failure_id(cause_of(scenario, recorded.outcome)) == kind.id;
-    if (recorded.story && !scenario.all_have(Ability::visible_steps))
-      kind.story = in_short(*recorded.story);
+    const bool is_reproduced =
+        recorded.outcome.verdict == Verdict::violated && !recorded.diverged &&
+        failure_id(cause_of(scenario, recorded.outcome)) == kind.first.failure;
+    if (recorded.story) kind.story = in_short(*recorded.story);
     if (!is_reproduced) totals.note_divergence(kind.first);
     const bool is_shrinking_off = options.shrink_milliseconds == 0U;
     if (!is_reproduced || is_shrinking_off || is_cancelled()) continue;
     if (!shrink_failure(kind, loaded, scenario, recorded, options, pool, directory))
       totals.note_divergence(kind.first);
+    const auto is_alike = [&](const FailureKind& earlier) { return earlier.is_like(kind); };
+    if (kind.symptom.empty() || totals.kinds.size() >= SweepTotals::max_recorded_kinds ||
+        std::ranges::any_of(std::span(totals.kinds).first(i), is_alike))
+      continue;
+    if (auto rest = split_by_needs(kind, cause_of(scenario, recorded.outcome), loaded, pool))
+      totals.insert(std::move(*rest));
   }
 }
 
@@ -157,7 +164,7 @@ SweepPart write_result(const LoadedPlan& loaded, SweepPart& part, const SweepRec
   if (loaded.plan.is_single_scenario())
     directory.write("scenario.resolved.json", resolved_json(loaded.cells[0].scenario));
   if (!options.shard) {
-    final_part.totals.join_kinds_by_signature();
+    final_part.totals.join_alike_kinds();
     for (const FailureKind& kind : final_part.totals.kinds) {
       for (const std::string& id : kind.joined_ids)
         std::filesystem::remove_all(directory.place("failures/" + id));

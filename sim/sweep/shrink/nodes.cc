@@ -1,6 +1,7 @@
 // Holds the passes that remove servers and clients.
 #include <vector>
 
+#include "sim/scenario/programs.h"
 #include "sim/sweep/shrink/passes.h"
 #include "sim/sweep/shrink/subset.h"
 
@@ -16,7 +17,11 @@ void drop_servers(Search& search) {
       kept[servers - 1 - i] = false;
       return with_only_nodes(base, kept);
     };
-    dropped = search.try_each(servers, without_server).has_value();
+    // A replay refuses servers that never become ready, as too few of them may.
+    const auto starts = [](const FailingRun& found) {
+      return programs().why_servers_do_not_start(found.scenario).empty();
+    };
+    dropped = search.try_each(servers, without_server, {.accepts = starts}).has_value();
   }
 }
 

@@ -28,9 +28,7 @@ constexpr std::int64_t reach_in_timeouts = 3;
 using Faults = std::vector<Fault>;
 
 bool ends_process(const Fault& fault) {
-  const FaultAction& action = fault.action;
-  return action.is<Crash>() || action.is<CrashAtWrite>() || action.is<CrashLoop>() ||
-         action.is<GracefulStop>();
+  return properties_of(fault.action).family == FaultFamily::restart && !fault.action.is<Restart>();
 }
 
 bool cuts_links(const Fault& fault) {
