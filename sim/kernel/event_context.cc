@@ -50,12 +50,13 @@ void EventContext::report_damage(NodeId id, std::uint64_t record, std::string_vi
   show(seen);
 }
 
-void EventContext::show_log(NodeId id, EventId step, const std::vector<LogLine>& lines) const {
-  if (!watched(OccurrenceKind::logged)) return;
+void EventContext::show_log(NodeId id, EventId step, const std::vector<LogLine>& lines,
+                            std::string_view state) const {
   Occurrence seen = occurrence(OccurrenceKind::logged, id, step);
   for (const LogLine& line : lines) {
     seen.sentence = line.text;
     seen.is_notable = line.is_notable;
+    seen.state = line.is_notable ? state : std::string_view();
     show(seen);
   }
 }

@@ -87,7 +87,8 @@ struct EventContext {
   void show_condition(OccurrenceKind what, NodeId id, const NodeCondition& condition) const;
   // Begins an event for damage to a journal. `record` is the first affected one, counted from 0.
   void report_damage(NodeId id, std::uint64_t record, std::string_view how) const;
-  void show_log(NodeId id, EventId step, const std::vector<LogLine>& lines) const;
+  void show_log(NodeId id, EventId step, const std::vector<LogLine>& lines,
+                std::string_view state) const;
   // A command is no event itself, but causes one. Observers see it imposed and lifted at once.
   void show_command(NodeId id, std::string_view name) const {
     for (const OccurrenceKind what : {OccurrenceKind::imposed, OccurrenceKind::lifted}) {

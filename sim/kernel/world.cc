@@ -332,8 +332,16 @@ void World::report_write_error(Machine& node, NodeId id, EventId step) {
   effects_.reached = failed.reached;
   discard(failed);
   node.process->write_failed(failed.records, context);
-  if (effects_.log != nullptr)
-    event_context().show_log(id, step, *std::exchange(effects_.log, nullptr));
+  if (effects_.log != nullptr) show_log(node, step);
+}
+
+// A line of a server's log may change its role, and a trace may have no other record of the step.
+[[gnu::noinline]] void World::show_log(Machine& node, EventId step) {
+  const std::vector<LogLine>& lines = *std::exchange(effects_.log, nullptr);
+  if (!watched(OccurrenceKind::logged)) return;
+  state_.clear();
+  if (std::ranges::any_of(lines, &LogLine::is_notable)) capture_state(node);
+  event_context().show_log(node.id, step, lines, state_);
 }
 
 [[gnu::noinline]] void World::show_state_after_step(Machine& node, EventId step) {
@@ -344,8 +352,7 @@ void World::report_write_error(Machine& node, NodeId id, EventId step) {
 }
 
 [[gnu::always_inline]] inline void World::finish_step(Machine& node, NodeId id, EventId step) {
-  if (effects_.log != nullptr)
-    event_context().show_log(id, step, *std::exchange(effects_.log, nullptr));
+  if (effects_.log != nullptr) show_log(node, step);
   if (effects_.records > 0 && !node.conditions.empty()) report_write_error(node, id, step);
   handler_watch_.leave();
   if (node.has_tcp()) messaging_.finish_tcp_step(event_context());

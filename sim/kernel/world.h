@@ -294,6 +294,7 @@ class World {
     return {*node.process, counters_.node_faults, bytes_journalled_};
   }
   void report_write_error(Machine& node, NodeId id, EventId step);
+  void show_log(Machine& node, EventId step);
   void show_state_after_step(Machine& node, EventId step);
   bool crash_if_write_fails(Machine& node, NodeId id, EventId step);
   bool restart_process(Machine& node, NodeId id);

@@ -103,7 +103,7 @@ std::string placed(const std::string& words, std::string_view trace) {
 }
 
 // How surely a line says what went wrong, in ascending order.
-enum class Severity : std::uint8_t { harmless, complaint, error, fatal, panic };
+enum class Severity : std::uint8_t { harmless, complaint, error, fatal };
 
 struct Entry {
   Severity severity = Severity::harmless;
@@ -112,10 +112,8 @@ struct Entry {
 };
 
 Severity severity_of_level(std::string_view level) {
-  static const Regex panic("(?i)panic");
-  static const Regex fatal("(?i)fatal|ftl|crit|critical|emerg|alert|c|f");
+  static const Regex fatal("(?i)panic|fatal|ftl|crit|critical|emerg|alert|c|f");
   static const Regex error("(?i)error|err|severe|e");
-  if (panic.matches(level)) return Severity::panic;
   if (fatal.matches(level)) return Severity::fatal;
   return error.matches(level) ? Severity::error : Severity::harmless;
 }
@@ -158,37 +156,42 @@ std::vector<std::string_view> telling_lines(std::string_view log, const char* la
   return lines;
 }
 
-// A server logs why it gives up, and then often that it shuts down. So this puts the worst entry
-// before the last line. Among equally bad ones, the first of the last step has probably caused the
-// others. Before that step, the server may have got over an error, so the latest one counts, and a
-// mere complaint does not. But a JVM may log an exception, announce its exit as another error, and
-// then wait in silence. Such a last line is quoted anyway, and does not displace the exception.
-std::string worst_and_last_line(std::string_view log, std::size_t size_of_last_step) {
+// A server logs why it gives up, and then often that it shuts down. Any error or complaint of its
+// last step may be the reason, so this quotes them all, and then the last line. It may have got
+// over an earlier error. Those count only if they are fatal, or if the last step has no error: then
+// the latest one does, or the exception after which a JVM announces its exit and waits in silence.
+std::string errors_and_last_line(std::string_view log, std::size_t size_of_last_step) {
+  constexpr std::size_t max_quotes = 8;
   static const Regex exception_of_java(R"([\w.]+(Exception|Error)(: .*)?)");
   const char* const last_step = log.data() + (log.size() - size_of_last_step);
   const std::vector<std::string_view> lines = telling_lines(log, last_step);
   if (lines.empty()) return {};
   std::size_t last = lines.size() - 1;
   while (last > 0 && is_indented(lines[last])) --last;
-  const auto has_exception = [&](std::size_t i) {
-    return i + 1 < lines.size() && exception_of_java.matches(lines[i + 1]);
-  };
-  Entry worst;
-  std::size_t quoted = 0;
-  for (std::size_t i = 0; i < lines.size(); ++i) {
+  std::vector<std::string> quotes;  // The latest comes first.
+  bool has_reason = false;
+  bool has_last_line = false;
+  for (std::size_t i = last + 1; i-- > 0 && quotes.size() < max_quotes;) {
+    if (exception_of_java.matches(lines[i]) && i > 0 &&
+        entry_of(lines[i - 1]).severity >= Severity::error)
+      continue;  // It joins the line before it.
     const Entry entry = entry_of(lines[i]);
-    const Severity least = lines[i].data() >= last_step ? Severity::complaint : Severity::error;
-    if (entry.severity < std::max(least, worst.severity)) continue;
-    const bool announces_exit = i == last && lines[i].data() < last_step && has_exception(quoted);
-    if (entry.severity == worst.severity && (worst.text.data() >= last_step || announces_exit))
-      continue;
-    worst = entry;
-    quoted = i;
+    const bool has_exception = i < last && exception_of_java.matches(lines[i + 1]);
+    const bool follows_silent_exit =
+        has_exception && lines[last].data() < last_step && quotes.size() == 1;
+    const Severity least = lines[i].data() >= last_step         ? Severity::complaint
+                           : !has_reason || follows_silent_exit ? Severity::error
+                                                                : Severity::fatal;
+    if (entry.severity < least) continue;
+    has_reason |= entry.severity >= Severity::error;
+    has_last_line |= i + (has_exception ? 1 : 0) >= last;
+    std::string quote = excerpt(
+        joined({std::string(entry.text), has_exception ? std::string(lines[i + 1]) : ""}, ": "));
+    if (!std::ranges::contains(quotes, quote)) quotes.push_back(std::move(quote));
   }
-  if (worst.severity == Severity::harmless) return excerpt(lines[last]);
-  std::string words(worst.text);
-  if (has_exception(quoted)) words.append(": ").append(lines[++quoted]);
-  return excerpt(words) + (last > quoted ? " ... " + excerpt(lines[last]) : "");
+  std::ranges::reverse(quotes);
+  if (!has_last_line) quotes.push_back(excerpt(lines[last]));
+  return joined(quotes, " ... ");
 }
 
 // Returns the exception, panic or report that ends the log.
@@ -226,7 +229,7 @@ std::optional<std::string> crash_report(std::string_view log) {
 
 std::string last_words(std::string_view log, std::size_t size_of_last_step) {
   const std::optional<std::string> report = crash_report(log);
-  return report ? *report : worst_and_last_line(log, size_of_last_step);
+  return report ? *report : errors_and_last_line(log, size_of_last_step);
 }
 
 bool has_error(std::string_view log) {

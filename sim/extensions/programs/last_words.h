@@ -10,7 +10,7 @@
 namespace ballast::external {
 
 // Returns the exception, panic or report that ends the log, without its stack trace. Failing that,
-// it returns the worst error in the log and the last line, but no usage text. The result is one
+// it returns the errors of the last step and the last line, but no usage text. The result is one
 // line that is safe for a sentence.
 //
 // The log should hold only what the program wrote while it ended. It wrote the last

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <tuple>
 
 #include "sim/output/story/listing.h"
+#include "sim/output/story/log_lines.h"
 #include "sim/output/text/json_text.h"
 #include "sim/run/round_trip.h"
 #include "sim/scenario/json.h"
@@ -19,22 +21,21 @@ constexpr std::size_t max_unfolded_lines = 24;
 constexpr std::size_t max_steps_per_line = 4;
 constexpr std::size_t max_lines_of_whole_run = 100;
 constexpr std::size_t max_background_rows = 200;
-// A large run has room for so many of its last statements of each sort. Requests have their own
+// A large run has room for so many statements of each sort. Requests have their own
 // limit, or they would crowd out the few lines that a real server logs.
-constexpr std::size_t last_faults_of_large_run = 16;
-constexpr std::size_t last_steps_of_large_run = 12;
-constexpr std::size_t last_requests_of_large_run = 6;
+constexpr std::size_t faults_of_large_run = 16;
+constexpr std::size_t steps_of_large_run = 12;
+constexpr std::size_t requests_of_large_run = 6;
 constexpr std::size_t background_rows_of_large_run = 30;
 // The timeline has so many of the last lines of each server's log that no pattern has marked.
 constexpr std::size_t unmarked_lines_per_server = 8;
 
 // Two statements are alike if they differ only in values. For steps, the trigger, the members that
-// change, and the kinds of records and facts must be the same. For log lines, all but the digits.
+// change, and the kinds of records and facts must be the same.
 std::vector<std::string> shape_of(const Statement& statement) {
   const TraceRecord& record = *statement.record;
+  if (statement.kind == StatementKind::logged) return {shape_of_line(record.name)};
   std::vector<std::string> shape{record.name};
-  if (statement.kind == StatementKind::logged)
-    std::erase_if(shape.front(), [](char c) { return c >= '0' && c <= '9'; });
   if (!statement.is_step()) return shape;
   for (MemberChange& change : changed_members(record.state, record.state_after))
     shape.push_back(std::move(change.key));
@@ -136,36 +137,50 @@ void fold_ticks(std::vector<Statement>& statements) {
   statements = std::move(kept);
 }
 
-// Keeps only the last statements of the background.
-void limit_background(std::vector<Statement>& statements, std::size_t max_rows) {
-  std::size_t rows = 0;
-  std::map<NodeId, std::size_t> log_lines;
-  const auto is_kept = [&](const Statement& each) {
-    if (!each.is_background || each.is_named) return true;
-    if (each.kind == StatementKind::logged)
-      return ++log_lines[each.record->node] <= unmarked_lines_per_server;
-    return ++rows <= max_rows;
+// Returns the statements with those first that are nearest to the subjects, and then the latest.
+std::vector<Statement*> nearest_first(std::vector<Statement>& statements, Time subjects) {
+  std::vector<Statement*> order;
+  for (Statement& each : statements | std::views::reverse) order.push_back(&each);
+  std::ranges::stable_sort(
+      order, {}, [&](const Statement* each) { return distance_from_subjects(each->at, subjects); });
+  return order;
+}
+
+// Keeps only the background near the subjects, and the end of each log.
+void limit_background(std::vector<Statement>& statements, std::size_t max_rows, Time subjects) {
+  const auto is_limited = [](const Statement& each) {
+    return each.is_background && !each.is_named;
   };
+  std::vector<bool> is_dropped(statements.size());
+  std::size_t rows = 0;
+  for (const Statement* each : nearest_first(statements, subjects)) {
+    if (is_limited(*each) && each->kind != StatementKind::logged)
+      is_dropped[static_cast<std::size_t>(each - statements.data())] = ++rows > max_rows;
+  }
+  std::map<NodeId, std::size_t> log_lines;
   std::vector<Statement> kept;
-  for (auto each = statements.rbegin(); each != statements.rend(); ++each) {
-    if (is_kept(*each)) kept.push_back(std::move(*each));
+  for (std::size_t i = statements.size(); i-- > 0;) {
+    Statement& each = statements[i];
+    if (is_limited(each) && each.kind == StatementKind::logged)
+      is_dropped[i] = ++log_lines[each.record->node] > unmarked_lines_per_server;
+    if (!is_dropped[i]) kept.push_back(std::move(each));
   }
   std::ranges::reverse(kept);
   statements = std::move(kept);
 }
 
-// Keeps the last statements, and those that the violation names. Returns how many others there
-// were.
-std::uint64_t keep_end(std::vector<Statement>& statements) {
+// Keeps the statements near the subjects, and those that the violation names. Returns how many
+// others there were.
+std::uint64_t centre_on(Time subjects, std::vector<Statement>& statements) {
   std::uint64_t left_out = 0, faults = 0, requests = 0, steps = 0;
-  for (auto each = statements.rbegin(); each != statements.rend(); ++each) {
+  for (Statement* each : nearest_first(statements, subjects)) {
     if (each->is_background || each->is_witness || each->is_named) continue;
-    each->is_background = each->tells_fault()     ? ++faults > last_faults_of_large_run
-                          : each->tells_request() ? ++requests > last_requests_of_large_run
-                                                  : ++steps > last_steps_of_large_run;
+    each->is_background = each->tells_fault()     ? ++faults > faults_of_large_run
+                          : each->tells_request() ? ++requests > requests_of_large_run
+                                                  : ++steps > steps_of_large_run;
     left_out += each->is_background;
   }
-  limit_background(statements, background_rows_of_large_run);
+  limit_background(statements, background_rows_of_large_run, subjects);
   return left_out;
 }
 
@@ -230,7 +245,7 @@ std::vector<Statement> outline_of(const std::vector<Statement>& statements,
 }
 
 // Fills in the paragraphs. Statements are left out only if folding them is not enough.
-void arrange(StorySelection& story, const EventLog& log, Duration max_gap) {
+void arrange(StorySelection& story, const EventLog& log, Duration max_gap, Time subjects) {
   const auto fits = [&](std::size_t steps_per_line, std::size_t max_lines) {
     story.paragraphs = paragraphs_of(story.statements, max_gap, steps_per_line);
     return line_count(story.paragraphs) <= max_lines;
@@ -241,7 +256,7 @@ void arrange(StorySelection& story, const EventLog& log, Duration max_gap) {
     story.is_folded = fits(max_steps_per_line, max_lines_of_whole_run);
     if (story.is_folded) return;
   }
-  story.left_out = std::max<std::uint64_t>(keep_end(story.statements), 1);
+  story.left_out = std::max<std::uint64_t>(centre_on(subjects, story.statements), 1);
   story.paragraphs = paragraphs_of(story.statements, max_gap, 1);
 }
 
@@ -257,11 +272,12 @@ StorySelection select_story(const Scenario& scenario, const EventLog& log,
   StorySelection story;
   story.witnesses = find_witnesses(scenario, log, outcome);
   story.statements = list_statements(scenario, log, outcome, story.witnesses);
+  choose_log_lines(story.statements, scenario, outcome);
   if (outcome.evidence.stall) count_repeats(story.statements, outcome.evidence.stall->since);
   drop_idle_exchanges(story.statements, log);
   fold_ticks(story.statements);
-  limit_background(story.statements, max_background_rows);
-  arrange(story, log, quick_succession(scenario));
+  limit_background(story.statements, max_background_rows, outcome.subject_time());
+  arrange(story, log, quick_succession(scenario), outcome.subject_time());
 
   bool has_facts = false;
   for (const TraceRecord* each : story.witnesses.key_facts) {

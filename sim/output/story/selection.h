@@ -1,4 +1,5 @@
-// Arranges the statements of a story. A small run is told whole, and of a large one only the end.
+// Arranges the statements of a story. A small run is told whole, and of a large one only what
+// lies near the subjects of its violation.
 #pragma once
 
 #include <vector>

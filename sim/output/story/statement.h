@@ -65,7 +65,7 @@ struct Statement {
   bool is_witness = false;
   // Whether the violation names the request, or the statement has a key fact; see witnesses.h.
   bool is_named = false;
-  // In a stall, a statement also stands for so many later ones of its sort.
+  // A line of a log, or a statement in a stall, also stands for so many others of its shape.
   std::uint64_t repeats = 0;
 
   // Orders the statements. Within an instant, a fault comes after the event whose number it bears,

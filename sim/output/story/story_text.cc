@@ -40,8 +40,8 @@ std::vector<std::string> numbered_steps(const std::vector<StoryStep>& steps,
 // Returns an empty string for a run that is told whole.
 std::string notice_of(const Story& story) {
   if (story.left_out == 0) return {};
-  return "This run is too large to be told whole. These are only its last faults, its last steps "
-         "and the events that the check names, so the cause may be missing.";
+  return "This run is too large to be told whole. These are only the events that the check names, "
+         "and the faults and steps near them, so the cause may be missing.";
 }
 
 std::string steps_md(const std::vector<StoryStep>& steps) {
