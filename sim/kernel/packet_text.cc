@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "sim/base/secrets.h"
 #include "sim/base/text.h"
 #include "sim/kernel/stream.h"
 
@@ -26,7 +27,7 @@ std::string_view take_before(std::string_view& text, std::string_view separator)
 // Shows a part of a message, such as a body or a value, which may be binary.
 std::string shown_part(std::string_view bytes) {
   const std::string_view head = bytes.substr(0, longest_packet_text);
-  return is_text(head) ? std::string(head) : "<" + counted(bytes.size(), "byte") + ">";
+  return is_text(head) ? piece_without_secrets(head) : "<" + counted(bytes.size(), "byte") + ">";
 }
 
 // Whether a line has the form "Name: value", in which HTTP, STOMP and others send credentials.
@@ -221,7 +222,8 @@ std::string packet_text(std::string_view bytes) {
   if (!text) text = postgres_text(bytes);
   if (!text) text = is_text(bytes) ? without_headers(bytes.substr(0, 2 * longest_packet_text)) : "";
   // A URL may reach beyond the part that is shown, and its user ends only at the "@".
-  const std::string safe = without_credentials(text->substr(0, 2 * longest_packet_text));
+  const std::string safe =
+      without_credentials(piece_without_secrets(text->substr(0, 2 * longest_packet_text)));
   return safe.substr(0, longest_packet_text);
 }
 

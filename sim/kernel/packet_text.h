@@ -14,7 +14,7 @@ namespace ballast {
 //   PostgreSQL   queries, rows, tags and errors                      SELECT 1
 //   other text   as it is, without lines that look like headers
 //
-// Results are shared, so the text has passed without_credentials().
+// Results are shared, so the text has passed without_credentials() and without_secrets().
 std::string packet_text(std::string_view bytes);
 
 // Cuts the text after the first word that may introduce a credential, such as "password", "AUTH"

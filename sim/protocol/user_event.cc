@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/escape.h"
+#include "sim/base/secrets.h"
 #include "sim/base/similar_names.h"
 #include "sim/base/value.h"
 
@@ -84,6 +85,7 @@ std::vector<EventField> event_fields_of(const Value& body) {
   } else if (!body.is(Value::Kind::null)) {
     fields.emplace_back("value", body);
   }
+  for (EventField& each : fields) each.json = json_without_secrets(each.json);
   return fields;
 }
 

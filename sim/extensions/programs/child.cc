@@ -19,6 +19,7 @@
 
 #include "sim/base/cancellation.h"
 #include "sim/base/escape.h"
+#include "sim/base/secrets.h"
 #include "sim/base/sentence.h"
 #include "sim/base/text.h"
 #include "sim/extensions/programs/answer_timer.h"
@@ -147,7 +148,8 @@ ErrorCode ProgramError::error_code() const {
 
 std::string excerpt(std::string_view text) {
   constexpr std::size_t longest = 300;
-  return visible(utf8(text.substr(0, longest))) + (text.size() > longest ? "..." : "");
+  const std::string safe = without_secrets(text);
+  return visible(utf8(safe.substr(0, longest))) + (safe.size() > longest ? "..." : "");
 }
 
 std::vector<std::string> words_of(std::string_view command) {

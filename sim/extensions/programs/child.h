@@ -61,7 +61,7 @@ constexpr StepRule program_is_busy{"program_is_busy", "the program has computed 
 // accuses nobody, and its run is inconclusive.
 constexpr StepRule program_sleeps{"program_sleeps", "the program has slept without answering"};
 
-// Shortens a program's text, and makes it safe for a sentence.
+// Shortens a program's text, and makes it safe for a sentence and for sharing.
 std::string excerpt(std::string_view text);
 
 // The variables of the simulator's environment that every program gets. Others may hold secrets,

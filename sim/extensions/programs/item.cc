@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "sim/base/secrets.h"
 #include "sim/extensions/programs/line.h"
 
 namespace ballast {
@@ -31,11 +32,12 @@ bool is_plain_name(std::string_view name) {
   return !name.empty() && name.size() <= 64;
 }
 
-void write_body(JsonWriter& w, std::string_view body) {
+void write_body(JsonWriter& w, std::string_view json) {
+  const std::string body = json_without_secrets(json);
   if (!body.starts_with('{')) {
     w.key("body").raw(body);
   } else if (body != "{}") {
-    w.raw(body.substr(1, body.size() - 2));
+    w.raw(std::string_view(body).substr(1, body.size() - 2));
   }
 }
 

@@ -1,6 +1,7 @@
 #include "sim/extensions/programs/program_log.h"
 
 #include "sim/base/escape.h"
+#include "sim/base/secrets.h"
 
 namespace ballast::external {
 
@@ -9,7 +10,7 @@ void ExchangeLog::hear(const Exchange& exchange) {
   const std::string node = to_text(exchange.node);
   std::string& text = exchanges_.emplace_back();
   const auto add = [&](const char* mark, std::string_view line) {
-    text.append(node).append(mark).append(line.data(), line.size()) += '\n';
+    text.append(node).append(mark).append(piece_without_secrets(line)) += '\n';
   };
   add(" > ", exchange.event);
   for (std::string_view log = exchange.log; !log.empty();) add(" ! ", take_line(log));

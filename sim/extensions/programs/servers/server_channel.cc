@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/escape.h"
+#include "sim/base/secrets.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/consent.h"
 #include "sim/extensions/programs/host/guest.h"
@@ -236,7 +237,7 @@ class ServerChannel final : public Channel {
   // Patterns see the whole line, and the log keeps only its start.
   void write_line(const std::string& line, std::size_t line_end, JsonWriter& log,
                   JsonWriter& effects) {
-    std::string kept = without_tabs(utf8(line.substr(0, longest_log_line)));
+    std::string kept = without_tabs(utf8(without_secrets(line).substr(0, longest_log_line)));
     if (const auto stream = streams_of_lines_.find(line_end); stream != streams_of_lines_.end()) {
       if (stream->second == runner_stream) return commands_.read_report(line);
       kept.insert(0, commands_.read_output(stream->second, kept));

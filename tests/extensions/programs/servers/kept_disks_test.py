@@ -1,0 +1,46 @@
+"""A sweep pays once for a costly first start, and each run has a budget of work."""
+import csv
+import json
+
+import pytest
+
+import simulator
+
+pytestmark = [pytest.mark.area, pytest.mark.needs("host")]
+
+PREPARE = "i=0; while [ $i -lt 1500 ]; do i=$((i+1)); echo $i >table; done; sync"
+
+
+def write(folder, script, **more):
+    (folder / "s.json").write_text(json.dumps({"duration": "2s", **more, "nodes": {"db": {
+        "server": "sh start.sh", "ready": {"log": "ready"}, "files": {"start.sh": script},
+        "never_logs": {"panic": "PANIC"}}}}))
+
+
+def sweep(folder, out, *options, code):
+    simulator.ballast("sweep", "s.json", "--allow-programs", "--profile", "none", "--shrink", "0s",
+                      "--out", out, *options, code=code)
+    return list(csv.DictReader((folder / out / "runs.csv").read_text().splitlines()))
+
+
+def test_most_seeds_begin_from_kept_disks_and_replay_from_nothing(folder):
+    write(folder, [f"if [ -e table ]; then warm=PANIC; else {PREPARE}; fi", "echo ready",
+                   "sleep 1; echo $warm; exec sleep 99"])
+    rows = sweep(folder, "one", "--seeds", "8..11", "--jobs", "1", code=1)
+    assert [row["verdict"] for row in rows] == ["violated", "violated", "held", "violated"]
+    assert sweep(folder, "two", "--seeds", "8..11", "--jobs", "2", code=1) == rows
+    failure, = (folder / "one/failures").iterdir()
+    done = simulator.ballast("replay", failure, "--allow-programs", code=(0, 1))
+    assert rows[0]["fingerprint"] in done.stdout
+
+
+def test_a_server_that_cannot_restart_is_not_accused(folder):
+    write(folder, ["[ -e table ] && exit 1", PREPARE, "echo ready", "exec sleep 99"])
+    assert {row["verdict"] for row in sweep(folder, "out", "--seeds", "1..2", code=0)} == {"held"}
+
+
+def test_a_server_that_loops_spends_the_budget_of_work(folder):
+    write(folder, ["echo ready; sleep 1", "while :; do echo x >>log; sync log; done"],
+          duration="1h", budget={"work": 1_000_000})
+    done = simulator.ballast("run", "s.json", "--allow-programs", "--json", code=2)
+    assert json.loads(done.stdout)["reasons"][0]["code"] == "work_budget_spent"
