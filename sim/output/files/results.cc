@@ -586,6 +586,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
         result.page = page_run_around(scenario, demands, story, {}, wanted);
       }))
     result.page = page_run(scenario, result.outcome, story, last);
+  result.page.is_shrunk = options.is_shrunk;
   directory.write(prefix + "report.html", run_page({&result.page}, invocation()));
   return result;
 }

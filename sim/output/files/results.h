@@ -95,6 +95,7 @@ struct RecordOptions {
   // Otherwise record_run() throws Cancelled.
   bool keeps_partial_result = false;
   bool is_violated = false;  // as an earlier run has shown
+  bool is_shrunk = false;    // The page then says so, and links to the original.
 };
 
 // The path of program.log in a finished result; empty if it has none.

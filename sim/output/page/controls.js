@@ -23,7 +23,7 @@ const inDiagram = (act) => (view, way) => {
 };
 
 const MENU_ACTIONS = [
-  { key: "0", label: "Whole run", act: (view) => view.setRange(view.limits) },
+  { key: "0", label: "Whole run", act: (view) => view.showWholeRun() },
   { key: "r", label: "Back to the opening", act: (view) => view.restore({}) },
   { key: "p", label: "Previous event", act: inDiagram((view) => view.nextEvent(-1)) },
   { key: "n", label: "Next event", act: inDiagram((view, way) => view.nextEvent(way)) },
@@ -48,8 +48,18 @@ const actionsOf = (view, actions = [...MAIN_ACTIONS, ...MENU_ACTIONS]) =>
   actions.filter(({ needs }) => !needs || needs(view));
 const buttonsOf = (view, actions) => actionsOf(view, actions).filter(({ label }) => label);
 
+// If `change` removes the element that has the focus, the diagram gets it.
+export function keepingFocus(view, change) {
+  const focused = document.activeElement;
+  change();
+  if (!focused.isConnected) view.parts.diagram.focus({ preventScroll: true });
+}
+
 export function pressKey(view, event) {
-  if (event.key === "Escape") closeMenus();
+  if (event.key === "Escape") {
+    document.activeElement.closest(".menu")?.querySelector("summary").focus();
+    closeMenus();
+  }
   const action = actionsOf(view).find(({ key }) => key === event.key.toLowerCase());
   if (!action || event.ctrlKey || event.metaKey || event.altKey) return;
   event.preventDefault();
@@ -93,7 +103,8 @@ export function toolbar(view) {
   const union = (list) => [...new Set(view.runs.flatMap(list))];
   const names = (lanes) => lanes.map((lane) => lane.name);
   const buttons = (actions) => buttonsOf(view, actions).map(({ key, act }) => button("action",
-    (event) => act(view, event.shiftKey ? -1 : 1), element("span"), " ", element("kbd", key)));
+    (event) => keepingFocus(view, () => act(view, event.shiftKey ? -1 : 1)),
+    element("span"), " ", element("kbd", key)));
   const filters = view.showsMessages && [
     filterMenu(view, "nodes", "Nodes", names(view.allLanes), names(view.usualLanes)),
     filterMenu(view, "kinds", "Kinds", union((run) => run.trace.kinds.map((k) => k.label)).sort()),
@@ -117,6 +128,14 @@ export function followPointer(view, canvas, tip) {
   let clicked = {};
   const thingAt = (event) => view.diagram?.thingAt(event.offsetX, event.offsetY);
   const perPixel = () => (view.range.to - view.range.from) / view.diagram.pen.width;
+  const showTip = (event) => {
+    const thing = !drag && thingAt(event);
+    tip.hidden = !(thing?.run || thing?.text);
+    if (tip.hidden) return;
+    fill(tip, tipPanel(thing));
+    tip.style.left = `${Math.min(event.clientX + 14, innerWidth - tip.offsetWidth - 20)}px`;
+    tip.style.top = `${Math.min(event.clientY + 14, innerHeight - tip.offsetHeight - 4)}px`;
+  };
   tip.hidden = true;
   canvas.onpointerdown = (event) => {
     if (event.button !== 0) return;
@@ -127,23 +146,20 @@ export function followPointer(view, canvas, tip) {
     if (drag && (drag.moved ||= Math.abs(event.clientX - drag.x) > 3)) {
       view.setRange(shifted(drag.range, (drag.x - event.clientX) * perPixel()));
     }
-    const thing = !drag && thingAt(event);
-    tip.hidden = !(thing?.run || thing?.text);
-    if (tip.hidden) return;
-    fill(tip, tipPanel(thing));
-    tip.style.left = `${Math.min(event.clientX + 14, innerWidth - tip.offsetWidth - 20)}px`;
-    tip.style.top = `${Math.min(event.clientY + 14, innerHeight - tip.offsetHeight - 4)}px`;
+    showTip(event);
   };
+  // A finger cannot hover, so a tap shows the values until the next one.
   canvas.onpointerup = (event) => {
-    if (drag && !drag.moved) {
-      const again = Math.hypot(event.x - clicked.x, event.y - clicked.y) < 3;
-      view.click(thingAt(event), view.diagram.pen.time(event.offsetX), again);
-      clicked = event;
-    }
+    const isClick = drag && !drag.moved;
     drag = null;
+    if (!isClick) return;
+    const again = Math.hypot(event.x - clicked.x, event.y - clicked.y) < 3;
+    showTip(event);
+    view.click(thingAt(event), view.diagram.pen.time(event.offsetX), again);
+    clicked = event;
   };
-  canvas.onpointerleave = canvas.onpointercancel = () => {
-    tip.hidden = true;
+  canvas.onpointerleave = canvas.onpointercancel = (event) => {
+    tip.hidden ||= event.type === "pointercancel" || event.pointerType !== "touch";
     drag = null;
   };
   // The wheel scrolls the page until the diagram has the focus.

@@ -47,10 +47,24 @@ export function badge(summary) {
   return element(`span.badge.${colour}`, word.toUpperCase() + standing);
 }
 
+export const link = (href, text) => Object.assign(element("a", text), { href });
+
+// The page holds no path of its own, so that a result can move.
+export function pageFolder() {
+  try {
+    if (location.protocol === "file:") return decodeURIComponent(new URL(".", location).pathname);
+  } catch {
+    // The path is not UTF-8.
+  }
+  return "./";
+}
+
 // A sandboxed frame has no clipboard, so the button also selects the text.
 export function command(label, text) {
   const code = element("code", text);
-  const copy = () => {
+  const copy = ({ target }) => {
+    fill(target, "Copied ✓");
+    setTimeout(() => fill(target, `Copy: ${label}`), 1500);
     getSelection().selectAllChildren(code);
     navigator.clipboard?.writeText(text).catch(() => document.execCommand("copy"));
   };

@@ -18,7 +18,7 @@ export function legendOf(view) {
       ["hues", `a colour for each ${run.termName}`]] : [],
     run.terms.some((term) => !run.ranks.has(term)) && ["nobody", "term without a leader"],
     hasBand(true) && ["hatch", "down, paused or cut off"],
-    hasBand(false) && ["degraded", "another fault"],
+    hasBand(false) && ["degraded", "partition, or other fault that leaves it running"],
     run.states.some((bands) => bands.rows.length > 0) && ["field", "field of the state"],
     view.opening.frames.length > 0 && ["frame", "conflicting operation"],
     ok > 0 && ["answered", "operation"], fail > 0 && ["failed", "error"],

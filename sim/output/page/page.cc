@@ -142,6 +142,7 @@ std::string run_page(std::initializer_list<const PageRun*> runs, const std::stri
   w.key("runs").begin_array();
   for (const PageRun* each : runs) {
     w.begin_object().member("path", utf8(each->path)).member("beside", each->beside);
+    w.member("shrunk", each->is_shrunk).member("note", utf8(each->note));
     w.member("replayable", each->replayable).key("run").raw(each->json).end_object();
   }
   w.end_array().end_object();

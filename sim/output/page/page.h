@@ -23,6 +23,8 @@ struct PageRun {
   std::string path = {};
   bool beside = true;
   bool replayable = true;  // false for a scenario file
+  bool is_shrunk = false;
+  std::string note = {};  // The page shows this sentence below its headline.
 };
 
 // `story` may be null.

@@ -1,5 +1,5 @@
 // Builds the page from the data in it, and keeps the address at the moment that it shows.
-import { closeMenus, pressKey } from "./controls.js";
+import { closeMenus, keepingFocus, pressKey } from "./controls.js";
 import { button, element, verdictWord } from "./dom.js";
 import { readMoment, writeMoments } from "./moment.js";
 import { resultPanel } from "./result.js";
@@ -26,7 +26,7 @@ function showRuns({ runs: packed, program, divergence }) {
   };
   const options = { program, divergence, onMove };
   const views = divergence ? [new View(runs, options)]
-    : runs.map((run, i) => new View([run], { ...options, isShrunk: i > 0 }));
+    : runs.map((run) => new View([run], options));
   // A failure has two views, and opens on the second.
   let active;
   const show = (view) => {
@@ -51,7 +51,7 @@ function showRuns({ runs: packed, program, divergence }) {
   addEventListener("message", ({ source, data }) => {
     if (source === parent && data?.ballast === "moment") restore(String(data.moment));
   });
-  addEventListener("keydown", (event) => pressKey(active, event));
+  addEventListener("keydown", (event) => keepingFocus(active, () => pressKey(active, event)));
   addEventListener("pointerdown", (event) => closeMenus(event.target));
   for (const view of views) {
     matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => view.redraw());

@@ -1,5 +1,5 @@
 // The text around the diagram. Each function returns elements for a view as it is now.
-import { badge, bar, button, command, element, table } from "./dom.js";
+import { badge, bar, button, command, element, link, pageFolder, table } from "./dom.js";
 import { cursorOf, entryRemark, violationsOf } from "./story.js";
 import { briefSeconds, commas, counted, duration, inWords, rowsOf, seconds, shellQuoted, shortened }
   from "./text.js";
@@ -7,6 +7,9 @@ import { briefSeconds, commas, counted, duration, inWords, rowsOf, seconds, shel
 const SHOWN_FINDINGS = 4;
 
 const mainClause = ({ node, text }) => `${node} ${text}`.trim();
+
+const openText = ({ summary }) =>
+  (summary.trace.left_out > 0 ? "its end is not on this page" : "still open at the end");
 
 function omissions(view) {
   if (!view.showsMessages) return [];
@@ -25,8 +28,18 @@ function omissions(view) {
   ].filter(Boolean);
 }
 
+// A failure's page finds its neighbours by its place in the folder of the sweep.
+function neighbours({ target }) {
+  const place = /\/failures\/[0-9a-f]+\/(original\/)?report\.html$/.exec(location.pathname);
+  const isOriginal = Boolean(place?.[1]);
+  return place && element("nav",
+    link(isOriginal ? "../../../report.html" : "../../report.html", "The sweep"),
+    isOriginal && link("../report.html", "The shrunk run"),
+    target.shrunk && link("original/report.html", "The run that the sweep found"));
+}
+
 export function headPanel(view) {
-  const { summary, story } = view.run;
+  const { summary, story, target } = view.run;
   const about = ({ summary: s, servers, end }, title) => element("p",
     title && element("b", `${title} `), badge(s), element("b", s.scenario),
     element("span.muted", ` · seed ${s.seed} · ${counted(servers, "server")} · ` +
@@ -34,11 +47,11 @@ export function headPanel(view) {
       (s.messages.dropped.lost ? `${counted(s.messages.dropped.lost, "lost message")} · ` : "") +
       `${counted(s.events, "event")} in ${duration(end)} · fingerprint ${s.fingerprint}`));
   const reasons = summary.verdict === "inconclusive" ? summary.reasons : [];
-  const shrunk = view.isShrunk && "Ballast shrank the failure to this run, so its seed, times " +
+  const shrunk = target.shrunk && "Ballast shrank the failure to this run, so its seed, times " +
     "and values may differ from those of the full run.";
   const messages = (list) => list.map((note) => note.message);
-  const notes = [shrunk, ...messages(reasons), ...messages(summary.notes), ...omissions(view)]
-    .map((note) => note && element("p.note", note));
+  const notes = [target.note, shrunk, ...messages(reasons), ...messages(summary.notes),
+    ...omissions(view)].map((note) => note && element("p.note", note));
   if (view.divergence) {
     const texts = view.runs.map(({ trace }) => trace.ofEvent(view.divergence)
       .map((record) => `${seconds(trace.time[record], 9)}: ${trace.describe(record)}`));
@@ -65,7 +78,8 @@ export function headPanel(view) {
         : `${counted(summary.messages.sent, "message")} sent`));
   const reason = summary.violations.length === 0 && summary.failures[0];
   const why = reason ? ` The largest reason of failures: ${reason.text}.` : "";
-  return [about(view.run), element("h1", shortened(`${sentence}.${why}`, 400)),
+  return [neighbours(view.run), about(view.run),
+    element("h1", shortened(`${sentence}.${why}`, 400)),
     story?.explanation && element("details.muted", element("summary", "In detail"),
       `${story.explanation}.`),
     story && element("p", "The property ", element("b", story.property), `: ${story.summary} `,
@@ -227,17 +241,24 @@ export const tallyTables = ({ commands, assertions, known_failures: known }) => 
 export function eventPanel(view) {
   const { run: { trace }, cursor, focus } = view;
   if (cursor < 0) return element("h2", "No records");
+  if (view.unrecorded) {
+    return [element("h2", `At ${seconds(view.time)}`),
+      element("div.effects", element("b", view.unrecorded.text)), inspectCommand(view)];
+  }
   const cause = trace.causeOf(focus);
-  const others = trace.ofEvent(trace.event[cursor]).filter((record) => record !== focus);
+  const others = trace.ofStep(cursor).filter((record) => record !== focus);
   return [
     element("h2", view.divergence > 0 && `${"AB"[view.side]}: `,
-      `Event ${commas(trace.event[cursor])} at ${seconds(view.time)}`),
+      trace.ofStep(cursor).includes(trace.ofEvent(trace.event[cursor])[0])
+        ? `Event ${commas(trace.event[cursor])}` : "A fault", ` at ${seconds(view.time)}`),
     element("div.effects", element("p", element("b", trace.describe(focus))),
       cause >= 0 && element("p", "because ",
         button("link", () => view.pick(cause), trace.describe(cause, false))),
       others.length > 0 && element("details.muted",
         element("summary", `${counted(others.length, "more record")} in this event`),
         others.slice(0, 200).map((record) => element("p", trace.describe(record))))),
+    view.request?.record === focus && element("p",
+      button("link", () => view.parts.request.scrollIntoView(), "Its path is below ↓")),
     inspectCommand(view)];
 }
 
@@ -257,15 +278,15 @@ export function statePanel(view) {
 
 export function storyPanel(view) {
   const { story, description } = view.run;
-  const link = (place) => button("link", () => view.visit(place), seconds(place.time));
-  const lines = (list) => list.map((line) => [link(line), line.text]);
+  const timeOf = (place) => button("link", () => view.visit(place), seconds(place.time));
+  const lines = (list) => list.map((line) => [timeOf(line), line.text]);
   return story && [description && [element("h2", "The scenario"), element("p", description)],
     section("The stall", [], lines(story.diagnosis)),
     story.stacks && element("details", element("summary", "Where the threads wait"),
       element("div.scrolls", element("pre", story.stacks))),
     section("Earlier violations of other properties", [], lines(story.before)),
     section("Timeline", ["time", "node", "what"], story.rows.map((row) =>
-      [link(row), row.node, element(row.clashes ? "b.bad" : "span", row.text)]))];
+      [timeOf(row), row.node, element(row.clashes ? "b.bad" : "span", row.text)]))];
 }
 
 function outputPanel(view, output) {
@@ -286,8 +307,9 @@ export function requestPanel(view) {
   const output = view.run.outputOf(request);
   if (output) return outputPanel(view, output);
   const total = request.to - request.from;
+  const ending = { ok: "ok", fail: "failed", info: "unanswered", open: openText(view.run) };
   const title = request === slowest ? "The slowest request on this page" : "The request";
-  return [element("h2", `${title}: ${duration(total)}, ${request.outcome} `,
+  return [element("h2", `${title}: ${duration(total)}, ${ending[request.outcome]} `,
     button("", () => view.showRequest(request), "Zoom to it")),
   table("rows.grid", ["time", "step", "since the step before"], path.slice(0, 200).map((at, i) => {
     const wait = trace.time[at] - trace.time[path[i - 1] ?? at];
@@ -296,32 +318,21 @@ export function requestPanel(view) {
   })), path.length > 200 && element("p.muted", `Left out: ${counted(path.length - 200, "step")}.`)];
 }
 
-// The page holds no path of its own, so that a result can move.
-function pageFolder() {
-  try {
-    if (location.protocol === "file:") return decodeURIComponent(new URL(".", location).pathname);
-  } catch {
-    // The path is not UTF-8.
-  }
-  return "./";
-}
-
 function commandLine({ run, program }, verb, more = "") {
   const { path, beside } = run.target;
   return `${shellQuoted(program || "ballast")} ${verb} ` +
     `${shellQuoted(beside ? pageFolder() + path : path)}${more}`;
 }
 
-// The effects of a step may leave in a later event, but the code to look at is that of the step.
+// The command stops where the cursor stands: after the step. A time includes all events of its
+// instant, so if another follows in it, the command stops before that one.
 function inspectCommand(view) {
-  const { focus, run: { trace, target } } = view;
-  const isEffect = ["stated", "sent", "persisted"].includes(trace.kindOf(focus).what);
-  const event = (isEffect && trace.cause[focus]) || trace.event[focus];
-  // Some faults are no event of their own, and have the number of an earlier one.
-  const hasEvent = isEffect || trace.time[trace.ofEvent(event)[0]] === trace.time[focus];
-  const when = hasEvent ? event : `${trace.time[focus] - 1}ns`;
-  return target.replayable && event > 0 && command("stop here",
-    commandLine(view, "replay", ` --until ${when} --node ${trace.nameAt(focus)}`));
+  const { cursor, focus, time, run: { trace, target } } = view;
+  const next = trace.lastOfEvent(trace.event[cursor]) + 1;
+  const when = trace.time[next] === time ? trace.event[next] : `${time}ns`;
+  const node = !view.unrecorded && trace.nameAt(focus);
+  return target.replayable && command("stop here",
+    commandLine(view, "replay", ` --until ${when}${node ? ` --node ${node}` : ""}`));
 }
 
 export function commandsPanel(view) {
@@ -344,7 +355,7 @@ export function tipPanel({ run, record, operation, text }) {
   return [text && element("p", text), element("p", element("b", trace.describe(record))),
     element("p.muted", `event ${commas(trace.event[record])} at ${seconds(trace.time[record], 9)}`,
       sending >= 0 && `, sent ${duration(trace.time[record] - trace.time[sending])} earlier`),
-    operation && element("p", operation.end < 0 ? "still open at the end"
+    operation && element("p", operation.end < 0 ? openText(run)
       : `after ${duration(operation.to - operation.from)}: ${trace.describe(operation.end)}`),
     cause >= 0 && element("p", `because ${shortened(trace.describe(cause), 300)}`)];
 }

@@ -4,6 +4,10 @@ import { stepsOf } from "./steps.js";
 
 // Returns the record of a row of the story, or -1.
 function recordOfRow({ trace, story }, row) {
+  if (row.kind === "fault") {
+    return trace.ofEvent(row.event).find((i) =>
+      trace.kindOf(i).isInjected && trace.time[i] === Number(row.time)) ?? -1;
+  }
   const records = trace.ofEvent(row.event).filter((i) => {
     const { what, name } = trace.kindOf(i);
     return trace.nameAt(i) === row.node && [what, name].includes(row.kind);
@@ -77,7 +81,7 @@ export function opening(run) {
   const attempts = ({ operation }) => run.pathOf(operation).filter((record) =>
     trace.kindOf(record).what === "received" &&
     trace.peer[record] === trace.node[operation.record]);
-  const told = [...clashing, ...scenes.filter((scene) => scene.record >= 0)];
+  const told = [...clashing, ...scenes.filter((scene) => scene.record >= 0 && scene.kind !== "fault")];
   const range = padded(Math.min(start, ...near, ...calls), end);
   return {
     scenes,
@@ -111,8 +115,10 @@ export function entryRemark(run, scene) {
 }
 
 // Returns the last record at a place of the story.
-export const cursorOf = (trace, { event, time }) =>
-  event ? trace.lastOfEvent(event) : trace.lastAtTime(time);
+export function cursorOf(trace, { event, time, record }) {
+  if (record >= 0) return trace.ofStep(record).at(-1);
+  return event ? trace.endOfEvent(event) : trace.lastAtTime(time);
+}
 
 // Returns {property, time, event} of each violation. A verdict on a history has no event of its
 // own, and takes that of its last answer.

@@ -1,24 +1,24 @@
 // The page of a sweep: its verdict and failures, charts of the grid and the outages, and coverage.
-import { badge, bar, command, element, table } from "./dom.js";
+import { badge, bar, command, element, link, pageFolder, table } from "./dom.js";
 import { tallyTables } from "./panels.js";
-import { commas, counted, duration, markedText, parseCsv } from "./text.js";
+import { commas, counted, duration, markedText, parseCsv, shellQuoted } from "./text.js";
 
 const percent = (share) => `${Number((100 * share).toPrecision(2))} %`;
 const fourDigits = (number) => Number(Number(number).toPrecision(4));
 
 function failureList({ failures, runs }) {
-  const link = (directory) => Object.assign(element("a", "Open its page"),
-    { href: `./${directory}/report.html` });
   return failures.length > 0 && [element("h2.failures", "Failures by kind"),
     table("rows", ["property", "runs", "the first of them"], failures.map((each) => [
       [element("b.bad", each.property), each.how && element("p.muted", `after ${each.how}`),
-        each.directory && element("p", link(each.directory))],
+        each.directory && element("p", link(`./${each.directory}/report.html`, "Open its page"))],
       [bar(each.runs / runs, "bad"), commas(each.runs),
         each.at_most && element("p.muted",
           `${each.at_least} to ${each.at_most}`.replaceAll(" ", "\u00a0"))],
       [`Seed ${each.first_seed}${each.shrunk ? ", shrunk" : ""}: ${each.sentence}.`,
-        each.shrunk && element("p.muted",
-          `Smallest schedule found: ${each.shrunk}. This repeats the run from before shrinking:`),
+        each.shrunk && element("p.muted", `Smallest schedule found: ${each.shrunk}.`),
+        each.directory &&
+          command("replay", `ballast replay ${shellQuoted(pageFolder() + each.directory)}`),
+        element("p.muted", "With the scenario's file, this repeats the sweep's own run:"),
         command("run", each.replay_command)]]))];
 }
 
@@ -113,7 +113,8 @@ const outageChart = ({ outage, outages }) => outage && [element("h2", "Outages")
     outages.map(({ range, runs }) => [range, runs, commas(runs)]))];
 
 function coveragePanel(coverage) {
-  const goals = coverage.filter(({ open }) => open > 0).sort((a, b) => a.runs - b.runs);
+  const goals = coverage.filter(({ open, count }) => open > 0 || count > 0)
+    .sort((a, b) => a.runs - b.runs);
   const reached = goals.filter(({ runs }) => runs > 0).length;
   return goals.length > 0 && [element("h2.coverage", "Coverage"), element("details",
     element("summary", `The runs reached ${reached} of ${counted(goals.length, "goal")}. ` +

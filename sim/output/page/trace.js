@@ -78,6 +78,7 @@ export class Trace {
     this.kinds = kinds.map((kind, i) => ({
       ...kind, label: kind.name || kind.what, fields: texts(i), records: [],
       isSending: kind.what === "sent", isFate: FATES.includes(kind.what),
+      isInjected: FAULTS.includes(kind.what) && kind.what !== "corrupted",
       isFault: FAULTS.includes(kind.what), startsStep: STEP_STARTS.includes(kind.what),
     }));
     this.nodes = [null, ...nodes.map((node, i) => (
@@ -172,6 +173,27 @@ export class Trace {
 
   lastOfEvent(event) {
     return countUpTo(this.event, event) - 1;
+  }
+
+  // A fault bears the number of the event before it, but is a step of its own.
+  beginsStep(i) {
+    return this.event[i] !== this.event[i - 1] || this.time[i] !== this.time[i - 1] ||
+      (this.kindOf(i).isInjected && !this.kindOf(i - 1).isFault);
+  }
+
+  // Returns the records of the step to which a record belongs.
+  ofStep(record) {
+    let first = record;
+    while (!this.beginsStep(first)) --first;
+    const records = [first];
+    for (let i = first + 1; i < this.count && !this.beginsStep(i); ++i) records.push(i);
+    return records;
+  }
+
+  // Returns the last record of the event itself, or of an earlier one if it has none.
+  endOfEvent(event) {
+    const [first] = this.ofEvent(event);
+    return first === undefined ? this.lastOfEvent(event) : this.ofStep(first).at(-1);
   }
 
   lastAtTime(time) {

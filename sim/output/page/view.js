@@ -2,7 +2,7 @@
 // part at an event; the cursor then follows one side.
 import { Scale, confined, padded, shifted, zoomed } from "./axis.js";
 import { stripsOf } from "./charts.js";
-import { followPointer, labelButtons, toolbar } from "./controls.js";
+import { followPointer, keepingFocus, labelButtons, toolbar } from "./controls.js";
 import { Diagram } from "./diagram.js";
 import { layOutDiagram } from "./diagram_layout.js";
 import { element, fill } from "./dom.js";
@@ -30,8 +30,8 @@ function firstDrawnDifference(runs, divergence) {
 }
 
 export class View {
-  constructor(runs, { program, divergence, isShrunk, onMove }) {
-    Object.assign(this, { runs, program, divergence, isShrunk, onMove });
+  constructor(runs, { program, divergence, onMove }) {
+    Object.assign(this, { runs, program, divergence, onMove });
     this.limits = padded(0, Math.max(...runs.map((run) => run.end)));
     this.divergenceTime = Math.min(...runs.map(({ trace, end }) =>
       trace.time[trace.lastOfEvent(divergence - 1) + 1] ?? end));
@@ -67,18 +67,21 @@ export class View {
   get run() { return this.runs[this.side]; }
   get hasChartsMode() { return this.run.isAboutLoad && !this.divergence; }
   get layer() { return this.layers[this.side]; }
-  get time() { return this.run.trace.time[this.cursor] ?? this.run.end; }
+  get time() { return this.unrecorded?.time ?? this.run.trace.time[this.cursor] ?? this.run.end; }
+  // The visited place of the story, if the page has no record of it, as for a slow disk.
+  get unrecorded() { return this.visited?.record < 0 ? this.visited : undefined; }
   get shownNodes() { return this.run.nodes.filter(({ id }) => this.layer.laneOf[id] >= 0); }
 
   // See moment.js.
   get moment() {
     return { event: this.run.trace.event[this.cursor], ...this.range, ...this.filters,
+      step: this.visited?.number, focus: this.focus,
       picked: this.picked, request: this.request?.record, side: this.side || undefined,
       byEvents: Number(this.byEvents), messages: Number(this.showsMessages) };
   }
 
   // The opening supplies the parts that the moment lacks.
-  restore({ event, from, to, picked, request, side, byEvents, messages, ...filters }) {
+  restore({ event, step, focus, from, to, picked, request, side, byEvents, messages, ...filters }) {
     this.pause();
     this.side = this.runs[side] ? side : 0;
     const { run, run: { trace }, parts } = this;
@@ -95,8 +98,10 @@ export class View {
     this.setRange(this.opening.range);
     this.cursor = this.focus = -1;
     this.picked = undefined;
-    this.moveToEvent(event === undefined ? this.opening.cursor : trace.lastOfEvent(event));
+    this.moveToStep(event === undefined ? this.opening.cursor : trace.endOfEvent(event));
+    if (focus >= 0 && trace.event[focus] === event) this.moveTo(focus);
     if (picked >= 0 && trace.event[picked] === event) this.pick(picked);
+    if (this.opening.scenes[step - 1]) this.goTo(this.opening.scenes[step - 1]);
     if (from < to) this.setRange({ from, to });
     fill(parts.head, headPanel(this));
     fill(parts.findings, findingsPanel(this));
@@ -161,7 +166,7 @@ export class View {
     const { range, run: { trace } } = this;
     const time = this.scale.time(share);
     this.pause();
-    if (trace.lastAtTime(time) !== this.cursor) this.moveToEvent(trace.lastAtTime(time));
+    if (trace.lastAtTime(time) !== this.cursor) this.moveToStep(trace.lastAtTime(time));
     Object.assign(this, { range, playhead: time });
   }
 
@@ -201,24 +206,25 @@ export class View {
     if (time < from || time > to) this.setRange(shifted(this.range, time - (from + to) / 2));
   }
 
-  // The record gets the focus, and the cursor stands after its event.
+  // The record gets the focus, and the cursor stands after its step.
   moveTo(record) {
     const { trace } = this.run;
     if (!(record >= 0 && record < trace.count)) return;
     this.pause();
     this.focus = record;
     this.picked = this.playhead = this.visited = undefined;
-    this.cursor = trace.lastOfEvent(trace.event[record]);
+    this.cursor = trace.ofStep(record).at(-1);
     this.reveal(this.time);
     this.redraw(true);
   }
 
-  // The focus goes to the scene of the record's event, or else to the event's first record.
-  moveToEvent(record) {
+  // The focus goes to the scene of the record's step, or else to the step's first record.
+  moveToStep(record) {
     const { trace } = this.run;
-    const event = trace.event[Math.max(record, 0)] ?? 0;
-    const scene = this.opening.scenes.find((each) => each.event === event && each.record >= 0);
-    this.moveTo(scene?.record ?? trace.ofEvent(event)[0]);
+    if (trace.count === 0) return;
+    const records = trace.ofStep(Math.max(record ?? 0, 0));
+    this.moveTo(this.opening.scenes.find((each) => records.includes(each.record))?.record ??
+      records[0]);
   }
 
   pick(record) {
@@ -228,13 +234,25 @@ export class View {
   }
 
   // Goes to a place of the story. A fault bears the number of the event before it.
-  visit(place) {
-    const { event, time, kind } = place;
-    this.moveToEvent(cursorOf(this.run.trace, { event: kind !== "fault" && event, time }));
-    if (place.record >= 0) this.moveTo(place.record);
+  goTo(place) {
+    const { event, time, kind, record } = place;
+    if (record >= 0) this.moveTo(record);
+    else this.moveToStep(cursorOf(this.run.trace, { event: kind !== "fault" && event, time }));
     this.visited = place;
     this.reveal(time);
-    this.parts.diagram.scrollIntoView({ block: "nearest" });
+  }
+
+  // The card of a step stays in sight. Any other place needs the diagram.
+  visit(place) {
+    this.goTo(place);
+    const card = this.parts.board.querySelectorAll(".scene")[this.opening.scenes.indexOf(place)];
+    (card ?? this.parts.diagram).scrollIntoView({ block: "nearest" });
+  }
+
+  showWholeRun() {
+    this.pause();
+    this.playhead = undefined;
+    this.setRange(this.limits);
   }
 
   // The index of the last scene that has happened, or -1. Several scenes may share an event.
@@ -243,7 +261,8 @@ export class View {
     const at = scenes.findIndex((scene) =>
       (this.visited ? scene === this.visited : scene.record === this.focus));
     return at >= 0 ? at
-      : scenes.findLastIndex(({ event }) => event <= this.run.trace.event[this.cursor]);
+      : scenes.findLastIndex(({ event, time }) =>
+        event <= this.run.trace.event[this.cursor] && time <= this.time);
   }
 
   // A run without numbered steps goes from event to event.
@@ -260,7 +279,7 @@ export class View {
   // Each further click at the same place goes back by one cause.
   click(thing, time, again) {
     if (again && this.picked !== undefined) return this.pick(this.run.trace.causeOf(this.picked));
-    if (!thing?.run) return this.moveToEvent(this.run.trace.lastAtTime(time));
+    if (!thing?.run) return this.moveToStep(this.run.trace.lastAtTime(time));
     if (thing.run !== this.run) this.switchSide();
     if (thing.operation) {
       this.setRequest(thing.operation);
@@ -313,7 +332,7 @@ export class View {
 
   nextViolation(direction) {
     const places = violationsOf(this.run).map((each) => cursorOf(this.run.trace, each));
-    this.moveToEvent(this.following(places, direction));
+    this.moveToStep(this.following(places, direction));
   }
 
   // Returns the next of the records; after the last comes the first.
@@ -334,8 +353,10 @@ export class View {
     cancelAnimationFrame(this.frame);
     this.frame = undefined;
     if (this.stalePanels) {
-      fill(parts.event, eventPanel(this));
-      fill(parts.states, statePanel(this));
+      keepingFocus(this, () => {
+        fill(parts.event, eventPanel(this));
+        fill(parts.states, statePanel(this));
+      });
       fill(parts.commands, commandsPanel(this));
       parts.board.querySelectorAll(".scene").forEach((card, i) => {
         card.ariaCurrent = String(i === this.sceneIndex);

@@ -161,7 +161,9 @@ std::string diff_page(const DiffSide& a, const DiffSide& b, const DiffAnswer& an
     return result_page(result);
   }
   const EventId event{std::max<std::uint64_t>(*answer.event, 1)};
-  const PageRun of_a = page_run_of(a.given.named(), a.path, answer.same ? EventId{} : event);
+  PageRun of_a = page_run_of(a.given.named(), a.path, answer.same ? EventId{} : event);
+  if (answer.same)
+    of_a.note = formatted("{} and {} are the same run, event for event.", a.path, b.path);
   if (answer.same) return run_page({&of_a}, invocation());
   const PageRun of_b = page_run_of(b.given.named(), b.path, event);
   return run_page({&of_a, &of_b}, invocation(), event.value);

@@ -85,7 +85,10 @@ std::pair<ShrunkFiles, std::string> files_and_page(const ShrinkResult& shrunk,
                                                    const std::string& path_stem) try {
   const GracePeriod grace;
   ShrunkFiles files = shrunk_files(shrunk, path_stem);
-  const PageRun full_run = page_run_of(given, path);
+  PageRun full_run = page_run_of(given, path);
+  full_run.path =
+      std::filesystem::proximate(path, std::filesystem::absolute(path_stem).parent_path());
+  full_run.beside = true;
   std::string page = run_page({&full_run, &files.page}, invocation());
   return {std::move(files), std::move(page)};
 } catch (const Cancelled&) {

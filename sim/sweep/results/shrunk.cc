@@ -153,6 +153,7 @@ ShrunkFiles shrunk_files(const ShrinkResult& shrunk, const std::string& path_ste
   files.page = recording.trace().left_out() > 0
                    ? page_run_around(shrunk.scenario, demands_of(shrunk.scenario), story_or_null)
                    : page_run(shrunk.scenario, outcome, story_or_null, recording);
+  files.page.is_shrunk = true;
   files.page.path = path_stem.substr(path_stem.rfind('/') + 1) + ".repro.json";
   return files;
 }
@@ -162,7 +163,9 @@ std::optional<RecordedRun> record_shrunk(const ShrinkResult& shrunk, const Recor
                                          const std::string& folder) {
   const std::string draft = folder + ".shrunk";
   try {
-    RecordedRun recorded = record_run(shrunk.scenario, options, directory, draft + "/");
+    RecordOptions of_shrunk = options;
+    of_shrunk.is_shrunk = true;
+    RecordedRun recorded = record_run(shrunk.scenario, of_shrunk, directory, draft + "/");
     if (recorded.diverged || recorded.outcome.fingerprint != shrunk.outcome.fingerprint) {
       std::filesystem::remove_all(directory.place(draft));
       return std::nullopt;

@@ -388,3 +388,38 @@ class Pages(PageCase):
           </script>""" + f'<iframe sandbox=allow-scripts srcdoc="{page}"></iframe>')
         self.open("outer.html")
         self.assertTrue(self.js("obeyed"))
+
+
+class Steps(PageCase):
+    def test_the_command_of_each_step_stops_at_the_state_that_the_page_shows(self):
+        self.show(FIGURE_8)
+        for number in range(1, len(self.texts(".scene")) + 1):
+            self.js(f"document.querySelectorAll('.scene')[{number - 1}].click()")
+            self.browser.next_frame()
+            words = shlex.split(self.texts(".event code")[0])
+            stop = json.loads(self.ballast(*words[1:5], "--json").stdout)
+            self.assertEqual([stop["time_ns"]] * 2, self.js(
+                f"[views[0].time, views[0].opening.scenes[{number - 1}].time]"))
+            shown = self.js("""views[0].shownNodes.slice(0, views[0].run.servers)
+              .map(({ id }) => views[0].run.trace.lastStep(id, views[0].cursor)?.after ?? null)""")
+            for node, state in zip(stop["nodes"], shown, strict=True):
+                for key in ("role", "term", "last_index") if state else ():
+                    self.assertEqual(node["state"][key], state[key], (number, key))
+            self.js("views[0].restore(views[0].moment)")
+            self.assertEqual(self.js("views[0].sceneIndex"), number - 1)
+
+    def test_the_pages_of_a_moved_sweep_lead_to_each_other(self):
+        self.ballast("sweep", FIGURE_8, "--seeds", "1", "--profile", "none", "--out", "made",
+                     code=(0, 1))
+        (self.folder / "made").rename(self.folder / "moved")
+        waiting, seen = [self.folder / "moved/report.html"], set()
+        while waiting:
+            page = waiting.pop()
+            seen.add(page)
+            self.open(page)
+            links = self.js("[...document.links].map(a => decodeURIComponent(a.pathname))")
+            self.assertTrue(links)
+            waiting += {self.folder / each for each in links} - seen
+            replay = next(each for each in self.texts("code") if " replay " in each)
+            self.ballast(*shlex.split(replay)[1:3], code=(0, 1))
+        self.assertEqual(len(seen), 3)
