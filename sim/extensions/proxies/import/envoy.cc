@@ -218,7 +218,7 @@ void read_fields(const Value& value, const std::string& path, Draft& draft) {
     list_as_harmless(at(value, "receive"), draft);
   } else if (value.is(Value::Kind::array)) {
     for (const Value& each : value.children) {
-      const bool is_high = at(each, "priority").text == "HIGH";
+      const bool is_high = is_among(lower(at(each, "priority").text), "high 1");
       if (&each == &value.children[0] && !is_high) read_fields(each, path, draft);
       if (&each != &value.children[0] || is_high)
         draft.note(directive_of(each, path), Fate::ignored, "only the first, usual one counts");
@@ -286,7 +286,7 @@ void read_route(const Resources::Route& route, Draft& draft) {
 // key is missing.
 Ratio read_fraction(const Value& limit, const std::string& key, Draft& draft) {
   const Value& numerator = read_key(limit, key + ".default_value.numerator", draft);
-  const std::string& unit = read_key(limit, key + ".default_value.denominator", draft).text;
+  const std::string unit = upper(read_key(limit, key + ".default_value.denominator", draft).text);
   if (numerator.text.empty()) return {};
   return {draft.number(directive_of(numerator, key), numerator.text),
           is_among(unit, "MILLION 2")        ? 1'000'000U
@@ -383,8 +383,10 @@ void add_server(const Value& host, const Value& place, bool is_backup, bool uses
   if (has(host, "load_balancing_weight"))
     server.weight = draft.number(server.directive,
                                  read_key(host, "load_balancing_weight", draft).text, 1'000'000);
-  if (is_among(at(host, "health_status").text, "UNHEALTHY DRAINING TIMEOUT")) server.weight = 0;
-  if (at(host, "health_status").text != "DEGRADED") read_key(host, "health_status", draft);
+  // Envoy takes the name of an enumerator in any case, or its number.
+  const std::string health = lower(at(host, "health_status").text);
+  if (is_among(health, "unhealthy 2 draining 3 timeout 4")) server.weight = 0;
+  if (!is_among(health, "degraded 5")) read_key(host, "health_status", draft);
   if (at(socket, "protocol").text == "TCP") read_key(socket, "protocol", draft);
   server.is_name = uses_dns && is_host_name(address);
   server.is_backup = is_backup;
@@ -393,7 +395,7 @@ void add_server(const Value& host, const Value& place, bool is_backup, bool uses
 }
 
 void read_servers(const Value& cluster, Resources& resources, Draft& draft) {
-  const bool uses_dns = lower(read_key(cluster, "type", draft).text) == "strict_dns";
+  const bool uses_dns = is_among(lower(read_key(cluster, "type", draft).text), "strict_dns 1");
   const Value& service = read_key(cluster, "eds_cluster_config.service_name", draft);
   const Value* assignment = cluster.find("load_assignment");
   if (assignment == nullptr)
@@ -420,15 +422,16 @@ bool mentions(const Value& value, std::string_view key) {
 
 // Each limit is 1,024 by default. Over HTTP/1.1, each request needs a connection of its own.
 void complete_limits(const Value& cluster, Draft& draft) {
-  if (!draft.has("total_connections") && !draft.has("max_pending")) return;
+  if (draft.has("connections")) return;
   const auto limit = [&](const char* option) {
     if (!draft.has(option)) draft.set(option, "1024");
     return std::stoull(std::ranges::find(draft.config.parts, option, &Setting::key)->json);
   };
   if (mentions(cluster, "http2_protocol_options")) {
-    std::erase_if(draft.config.parts, [](const Setting& each) {
+    const auto is_limit = [](const Setting& each) {
       return is_among(each.key, "total_connections max_pending");
-    });
+    };
+    if (std::erase_if(draft.config.parts, is_limit) == 0) return;
     return draft.result.assumed.push_back(
         {"assumed_multiplexing", "over HTTP/2, no request waits for a connection"});
   }
@@ -436,6 +439,66 @@ void complete_limits(const Value& cluster, Draft& draft) {
   const std::uint64_t connections = limit("total_connections");
   if (connections <= limit("max_in_flight"))
     draft.set("max_in_flight", "0");  // it omits those that wait
+}
+
+// Takes the value of a key, or else its default.
+void take_or_default(const Value& parent, std::string_view key, const std::string& option,
+                     Type type, const std::string& otherwise, Draft& draft) {
+  const Value& value = read_key(parent, key, draft);
+  const bool is_given = !value.is(Value::Kind::null);
+  const Directive line = directive_of(value, std::string(key));
+  if (is_given && type == Type::percent && !parse_ratio(value.text + "%").value)
+    draft.reject(line, value.text, "a percentage");
+  const std::string json = type == Type::percent
+                               ? json_of((is_given ? value.text : otherwise) + "%")
+                           : is_given ? std::to_string(draft.number(line, value.text, ~0U))
+                                      : otherwise;
+  is_given ? draft.take(line, option, json) : draft.set(option, json);
+}
+
+// A budget overrides max_retries, which is a budget without a share.
+void read_retry_budget(const Value& cluster, Draft& draft) {
+  const std::vector<Value>& thresholds = at(cluster, "circuit_breakers.thresholds").children;
+  if (thresholds.empty() || !has(thresholds[0], "retry_budget") ||
+      is_among(lower(at(thresholds[0], "priority").text), "high 1")) {
+    if (draft.has("retry_budget")) draft.set("retry_budget.share.percent", "\"0%\"");
+    return;
+  }
+  const Value& budget = read_key(thresholds[0], "retry_budget", draft);
+  take_or_default(budget, "budget_percent.value", "retry_budget.share.percent", Type::percent,
+                  has(budget, "budget_percent") ? "0" : "20", draft);
+  take_or_default(budget, "min_retry_concurrency", "retry_budget.share.min_concurrency",
+                  Type::number, "3", draft);
+}
+
+// Envoy enforces this test only if it is told to.
+void read_failure_percentage(const Value& outlier, Draft& draft) {
+  const Value& enforcing = at(outlier, "enforcing_failure_percentage");
+  if (enforcing.text != "100") return;
+  draft.note(directive_of(enforcing, enforcing.key), Fate::taken, "outlier.failure_share");
+  draft.inventory.mark_read(id_of(enforcing));
+  take_or_default(outlier, "failure_percentage_threshold", "outlier.failure_share", Type::percent,
+                  "85", draft);
+  take_or_default(outlier, "failure_percentage_request_volume", "outlier.failure_min_requests",
+                  Type::number, "50", draft);
+  const auto hosts = [&](std::string_view key) {
+    return has(outlier, key) ? at(outlier, key).text : "5";
+  };
+  take_or_default(outlier, "failure_percentage_minimum_hosts", "outlier.min_endpoints",
+                  Type::number, "5", draft);
+  if (hosts("failure_percentage_minimum_hosts") != hosts("success_rate_minimum_hosts")) {
+    draft.note(directive_of(enforcing, enforcing.key), Fate::approximated,
+               "its minimum of hosts also holds for the success rate", Matters::under_faults);
+  }
+}
+
+// Whether the route matches any path, and so takes the traffic that the others leave.
+bool takes_remaining_traffic(const Resources::Route& route) {
+  return std::ranges::any_of(at(*route.host, "routes").children, [&](const Value& entry) {
+    const Value& match = at(entry, "match");
+    return encloses(entry, route.action) && match.children.size() == 1 && has(match, "prefix") &&
+           at(match, "prefix").text.size() <= 1;
+  });
 }
 
 // Lists what `parent` holds. The walk enters what has been read, and what leads to a chosen object.
@@ -508,10 +571,13 @@ void read_envoy(Value root, Draft& draft) {
   const Value& cluster = *resources.clusters[draft.result.backend];
   resources.chosen.push_back(&cluster);
 
-  const auto [first, end] = resources.routes.equal_range(draft.result.backend);
+  const auto [begin, end] = resources.routes.equal_range(draft.result.backend);
+  const auto usual = std::find_if(
+      begin, end, [](const auto& each) { return takes_remaining_traffic(each.second); });
+  const auto route = usual != end ? usual : begin;
   const std::string policy =
-      read_policy(cluster, first == end ? nullptr : first->second.action, draft);
-  if (first == end) {
+      read_policy(cluster, route == end ? nullptr : route->second.action, draft);
+  if (route == end) {
     draft.result.assumed.push_back(
         {"assumed_route_defaults", "the route has Envoy's defaults: none is given"});
     // A route that RDS delivers later may lead to the cluster, so these filters may matter.
@@ -519,13 +585,15 @@ void read_envoy(Value root, Draft& draft) {
       if (has(*manager, "rds")) resources.chosen.push_back(manager);
     }
   } else {
-    resources.chosen.push_back(first->second.action);
-    read_route(first->second, draft);
-    read_http_filters(first->second, resources, draft);
+    resources.chosen.push_back(route->second.action);
+    read_route(route->second, draft);
+    read_http_filters(route->second, resources, draft);
   }
-  for (auto other = first; other != end; ++other) {
-    if (other != first)
-      draft.note({other->second.action->at, {"route"}}, Fate::ignored, "the first route holds");
+  for (auto other = begin; other != end; ++other) {
+    if (other != route)
+      draft.note(
+          {other->second.action->at, {"route"}}, Fate::ignored,
+          "all requests take the route of line " + std::to_string(route->second.action->at.line));
   }
   if (has(cluster, "outlier_detection")) {
     draft.set("outlier.rule", json_of("within_share"));
@@ -546,7 +614,8 @@ void read_envoy(Value root, Draft& draft) {
             "connect_timeout health_checks outlier_detection circuit_breakers common_lb_config"))
       read_fields(field, field.key, draft);
   }
-  if (draft.has("retry_budget")) draft.set("retry_budget.share.percent", "\"0%\"");
+  read_retry_budget(cluster, draft);
+  read_failure_percentage(at(cluster, "outlier_detection"), draft);
   complete_limits(cluster, draft);
   read_servers(cluster, resources, draft);
   list_keys(root, "", resources, draft);

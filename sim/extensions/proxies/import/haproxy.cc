@@ -24,8 +24,7 @@ constexpr std::array unmodelled{
     Unmodelled{"fullconn rate-limit", "only the limits of servers are modelled"},
     Unmodelled{"http-reuse option:http-keep-alive",
                "each request opens a connection to its server, unless you set keepalive"},
-    Unmodelled{"timeout:client timeout:tunnel option:abortonclose", "clients never go idle",
-               Matters::never}};
+    Unmodelled{"timeout:client option:abortonclose", "clients never go idle", Matters::never}};
 
 constexpr std::string_view check_options =
     "httpchk tcp-check mysql-check pgsql-check redis-check external-check ldap-check smtpchk "
@@ -196,7 +195,7 @@ class Backend {
     }
     if (is_among(name,
                  "mode balance hash-type hash-balance-factor retries retry-on timeout:connect "
-                 "timeout:server timeout:queue timeout:check option:redispatch "
+                 "timeout:server timeout:tunnel timeout:queue timeout:check option:redispatch "
                  "option:allbackups check disable-l7-retry")) {
       if (const Directive* earlier = std::exchange(last_[name], &line))
         draft_.note(*earlier, Fate::ignored, "line " + std::to_string(line.at.line) + " holds",
@@ -214,6 +213,14 @@ class Backend {
                           "unknown keyword " + in_quotes(utf8(name)), std::string(meant));
   }
 
+  // A connection of TCP is a tunnel from its start, and one of HTTP only after an upgrade.
+  void read_tunnel(const Directive& tunnel, bool is_tcp) {
+    if (!is_tcp || draft_.duration(tunnel, tunnel.word(2), millisecond).ns == 0)
+      return draft_.note(tunnel, Fate::ignored, "applies to no request", Matters::never);
+    if (const Directive* server = std::exchange(last_["timeout:server"], &tunnel))
+      draft_.note(*server, Fate::ignored, "timeout tunnel replaces it", Matters::never);
+  }
+
   void finish() {
     if (const Directive* line = last_["balance"]) read_policy(*line);
     for (const char* name : {"hash-type", "hash-balance-factor"}) {
@@ -221,7 +228,9 @@ class Backend {
         draft_.note(*last_[name], Fate::ignored, "has no effect on this policy", Matters::never);
     }
     const Directive* mode = last_["mode"];
-    if (mode == nullptr || mode->word(1) == "tcp") draft_.pin_connections();
+    const bool is_tcp = mode == nullptr || mode->word(1) == "tcp";
+    if (is_tcp) draft_.pin_connections();
+    if (const Directive* tunnel = last_["timeout:tunnel"]) read_tunnel(*tunnel, is_tcp);
     if (mode != nullptr) {
       if (!is_among(mode->word(1), "tcp http")) draft_.reject(*mode, mode->word(1), "tcp or http");
       draft_.note(*mode, Fate::taken, mode->word(1) == "tcp" ? "connections" : "single requests");

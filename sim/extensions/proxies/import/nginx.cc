@@ -1,4 +1,6 @@
 // Reads an nginx.conf, or the output of `nginx -T`, in which a comment announces each file.
+#include <fnmatch.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -18,7 +20,7 @@ constexpr std::string_view harmless_directives =
     "multi_accept error_log access_log log_* ssl_* proxy_ssl_* listen server_name* server_tokens "
     "root index types* default_type charset sendfile tcp_nopush tcp_nodelay gzip* map set expires "
     "add_header proxy_set_header proxy_hide_header proxy_redirect proxy_http_version fastcgi_param "
-    "uwsgi_param scgi_param keepalive* limit_req_zone limit_conn_zone";
+    "uwsgi_param scgi_param fastcgi_keep_conn keepalive* limit_req_zone limit_conn_zone";
 
 struct Block : Directive {
   std::vector<Block> inside = {};
@@ -126,13 +128,9 @@ class Parser {
   std::vector<Block> files_;
 };
 
-// Whether the path fits a pattern, in which one * stands for any part of a name.
-bool fits(std::string_view path, std::string_view pattern) {
-  const std::size_t star = pattern.find('*');
-  if (star == pattern.npos) return path == pattern;
-  return path.size() + 1 >= pattern.size() && path.starts_with(pattern.substr(0, star)) &&
-         path.ends_with(pattern.substr(star + 1)) &&
-         path.substr(star, path.size() + 1 - pattern.size()).find('/') == path.npos;
+// nginx calls glob(3), which matches in this way. The files here are those that `nginx -T` lists.
+bool fits(const std::string& path, const std::string& pattern) {
+  return fnmatch(pattern.c_str(), path.c_str(), FNM_PATHNAME | FNM_PERIOD) == 0;
 }
 
 // The directives that hold in a block, by name.
@@ -200,9 +198,14 @@ struct Survey {
     scopes.push_back({&block, lines, parent});
     if (block.words[0] == "upstream")
       return upstreams.push_back({block.word(1), lines, is_stream, scope});
+    // A block that sets any header inherits none.
+    if (std::ranges::contains(lines, "proxy_set_header", [](auto* each) { return each->word(0); }))
+      settings.erase("connection");
     for (const Block* line : lines) {
       const std::string& name = line->words[0];
-      if (is_among(name, "worker_processes limit_req limit_conn health_check proxy_http_version") ||
+      if (is_among(name,
+                   "worker_processes limit_req limit_conn health_check proxy_http_version "
+                   "fastcgi_keep_conn") ||
           is_setting_of_pass(name))
         settings[name] = line;
       if (name == "proxy_set_header" && lower(line->word(1)) == "connection")
@@ -283,8 +286,12 @@ bool reuses_connections(const Pass& pass) {
   const auto value = [&](const char* name) {
     return pass.settings.contains(name) ? pass.settings.at(name)->words.back() : "close";
   };
-  return pass.line->words[0] != "proxy_pass" || lower(value("connection")) == "keep-alive" ||
-         (value("proxy_http_version") == "1.1" && value("connection") != "close");
+  const std::string& directive = pass.line->words[0];
+  if (directive == "fastcgi_pass") return value("fastcgi_keep_conn") == "on";
+  if (directive != "proxy_pass") return directive == "grpc_pass";
+  // The usual map for WebSocket gives "close" to any other request.
+  return lower(value("connection")) == "keep-alive" ||
+         (value("proxy_http_version") == "1.1" && value("connection").empty());
 }
 
 void read_upstream_line(const Directive& line, bool reuses, Draft& draft) {
@@ -315,9 +322,9 @@ void read_upstream_line(const Directive& line, bool reuses, Draft& draft) {
                   : key == "$uri"              ? "path"
                                                : nullptr);
   } else if (name == "keepalive" && !reuses) {
-    draft.note(
-        line, Fate::ignored,
-        "before nginx 1.29.7, it needs proxy_http_version 1.1 and an empty header Connection");
+    draft.note(line, Fate::ignored,
+               "before nginx 1.29.7, it needs proxy_http_version 1.1 and an empty header "
+               "Connection, or fastcgi_keep_conn, and must follow the method of balancing");
   } else if (name == "keepalive") {
     draft.take(
         line, name,
@@ -435,7 +442,10 @@ void read_nginx(std::string_view text, std::uint32_t source, Draft& draft) {
                               "the includes go in a circle, or are too many");
   std::map<std::string, const Upstream*> targets;
   for (const Upstream& upstream : survey.upstreams) targets.emplace(upstream.name, &upstream);
-  for (const Pass& pass : survey.passes) {
+  std::map<std::string, std::string> spellings;  // The case of an upstream's name does not count.
+  for (const Upstream& upstream : survey.upstreams) spellings[lower(upstream.name)] = upstream.name;
+  for (Pass& pass : survey.passes) {
+    if (spellings.contains(lower(pass.target))) pass.target = spellings[lower(pass.target)];
     if ((survey.upstreams.empty() || pass.target == draft.answers.backend) &&
         !pass.target.empty() && !pass.target.starts_with('$'))
       targets.emplace(pass.target, nullptr);
@@ -451,9 +461,16 @@ void read_nginx(std::string_view text, std::uint32_t source, Draft& draft) {
                       std::ranges::any_of(survey.passes, [&](const Pass& pass) {
                         return leads_there(pass) && reuses_connections(pass);
                       });
-  for (const Block* line : upstream != nullptr ? upstream->lines : std::vector<const Block*>{}) {
-    read_upstream_line(*line, reuses, draft);
-    has_zone = has_zone || line->words[0] == "zone";
+  const std::vector<const Block*> lines =
+      upstream != nullptr ? upstream->lines : std::vector<const Block*>{};
+  for (auto line = lines.begin(); line != lines.end(); ++line) {
+    // A method of balancing replaces the hook that an earlier keepalive has installed.
+    const bool is_replaced =
+        (*line)->words[0] == "keepalive" && std::any_of(line, lines.end(), [](const Block* later) {
+          return is_among(later->words[0], "least_conn least_time random hash ip_hash");
+        });
+    read_upstream_line(**line, reuses && !is_replaced, draft);
+    has_zone = has_zone || (*line)->words[0] == "zone";
   }
   draft.result.logged.servers = logged_addresses(draft.servers);
   std::erase_if(survey.passes, [&](const Pass& pass) {
