@@ -47,6 +47,12 @@ class RuleNotes {
                  subject + "reads " + selector_text(selector) + ", which no target exports" +
                      hint(selector));
     }
+    if (const Expression* idle = lacks_second_sample(rule.expr.root)) {
+      notes_.add("range_too_short", setting,
+                 formatted("{}takes {} over {}, which has one sample at most: the scrapes are {} "
+                           "apart; set interval to that of your Prometheus",
+                           subject, idle->word, idle->operands[0].range, config_.interval));
+    }
     if (!rule.alert.empty() && rule.has_other_templates()) {
       notes_.add("template_not_expanded", setting,
                  subject + "keeps a template in a label as it is written; only " +
@@ -101,6 +107,19 @@ class RuleNotes {
 
  private:
   static std::string name_of_rule(const Rule& rule) { return visible(rule.alert + rule.record); }
+
+  // Returns a call whose function needs two samples, and whose range never has them, or null.
+  const Expression* lacks_second_sample(const Expression& e) const {
+    constexpr std::string_view functions[] = {"rate",   "irate", "increase",      "delta",
+                                              "idelta", "deriv", "predict_linear"};
+    if (e.kind == Expression::Kind::function && std::ranges::contains(functions, e.word) &&
+        e.operands[0].kind == Expression::Kind::selector && e.operands[0].range <= config_.interval)
+      return &e;
+    for (const Expression& operand : e.operands) {
+      if (const Expression* found = lacks_second_sample(operand)) return found;
+    }
+    return nullptr;
+  }
 
   // Is empty unless the job alone keeps the selector from selecting.
   std::string job_hint(std::span<const Matcher> selector) const {

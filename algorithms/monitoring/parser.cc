@@ -77,11 +77,13 @@ class Parser {
   // These need a calendar, native histograms, or functions whose last bit differs between machines.
   static constexpr std::string_view other_functions =
       " acos acosh asin asinh atan atanh cos cosh day_of_month day_of_week day_of_year"
-      " days_in_month deg double_exponential_smoothing exp histogram_avg histogram_count"
+      " days_in_month deg double_exponential_smoothing exp first_over_time histogram_avg"
+      " histogram_count"
       " histogram_fraction histogram_stddev histogram_stdvar histogram_sum holt_winters hour info"
       " limit_ratio limitk ln log10 log2 mad_over_time minute month pi rad sgn sin sinh"
       " sort_by_label sort_by_label_desc sqrt stddev stddev_over_time stdvar stdvar_over_time tan"
-      " tanh year ";
+      " tanh ts_of_first_over_time ts_of_last_over_time ts_of_max_over_time ts_of_min_over_time"
+      " year ";
 
   std::string place() const { return " at character " + std::to_string(end_ - token_.size() + 1); }
   [[noreturn]] void fail(std::string_view expected) const {
@@ -150,6 +152,7 @@ class Parser {
     if (!accept(word)) fail(in_quotes(word));
   }
   std::string label() {
+    if (!token_.empty() && is_quote(token_[0])) refuse("a name in quotes");
     if (!is_label_name(token_)) fail("the name of a label");
     return take();
   }
@@ -303,13 +306,28 @@ class Parser {
     return product;
   }
 
+  // Underscores may group the digits of a number.
+  std::string digits_of_token() const {
+    std::string digits = keyword_;
+    std::erase(digits, '_');
+    return digits;
+  }
+
   std::optional<Number> number() const {
     if (sees({"inf", "nan"})) return sees({"inf"}) ? infinity : not_a_number;
     // Prometheus would read an octal number.
     if (token_.starts_with('0') && token_.find_first_of("0123456789", 1) == 1)
       fail("a number without a leading zero");
     if (const std::optional<Duration> length = parse_period(token_)) return seconds(*length);
-    return parse_number(token_);
+    if (token_.find_first_of(".0123456789") != 0) return std::nullopt;
+    const std::string digits = digits_of_token();
+    const bool is_hexadecimal = digits.starts_with("0x");
+    const char* const end = digits.data() + digits.size();
+    double value = 0;
+    const auto read =
+        std::from_chars(digits.data() + (is_hexadecimal ? 2 : 0), end, value,
+                        is_hexadecimal ? std::chars_format::hex : std::chars_format::general);
+    return read.ec == std::errc{} && read.ptr == end ? std::optional<Number>(value) : std::nullopt;
   }
 
   Expression primary() {
@@ -369,7 +387,6 @@ class Parser {
   }
 
   Matcher matcher() {
-    if (!token_.empty() && is_quote(token_[0])) refuse("a name in quotes");
     Matcher m{label(), ""};
     if (!sees({"=", "!=", "=~", "!~"})) fail("=, !=, =~ or !~");
     m.negated = token_.front() == '!';
@@ -381,9 +398,16 @@ class Parser {
   }
 
   Duration duration() {
-    const Duration length = parse_period(token_).value_or(Duration{});
-    if (length.ns <= 0) fail("a duration in whole units up to 10y, such as 5m or 1m30s,");
+    if (sees({"(", "step", "range", "min", "max"})) refuse("arithmetic in a duration");
+    // A bare number counts seconds.
+    const std::optional<Duration> period = parse_period(token_);
+    const Duration length =
+        period ? *period : parse_duration(digits_of_token() + "s").value.value_or(Duration{});
+    const bool is_bare = token_.find_first_not_of("0123456789._") == token_.npos;
+    if (length.ns <= 0 || !(period || is_bare) || length > *parse_period("10y"))
+      fail("a duration in whole units up to 10y, such as 5m or 1m30s,");
     advance();
+    if (in_brackets_ && sees({"+", "-", "*", "/", "%", "^"})) refuse("arithmetic in a duration");
     return length;
   }
 
