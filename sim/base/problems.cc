@@ -16,7 +16,6 @@ constexpr std::size_t long_line = 160;
 bool continues_character(char c) { return (static_cast<unsigned char>(c) & 0xC0) == 0x80; }
 
 std::string_view line_of(std::string_view text, std::uint32_t line) {
-  if (text.substr(0, 3) == "\xEF\xBB\xBF") text.remove_prefix(3);  // a byte order mark has no width
   for (; line > 1; --line) {
     const std::size_t end = text.find('\n');
     if (end == std::string_view::npos) return {};

@@ -5,6 +5,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/packed_list.h"
+#include "sim/base/wide.h"
 
 namespace ballast {
 namespace {
@@ -35,6 +36,19 @@ void read_template(const Value& v, ObjectReader& object, Workload& out, Reader& 
             formatted("{}.{} needs a \"template\"", r.path(), field.name));
     object.fail();
   });
+}
+
+bool exceeds(const Arrivals& arrivals, std::uint64_t per_second) {
+  const auto is_above = [&](const Rate& rate) {
+    return Wide{rate.count} * 1'000'000'000 >
+           Wide{per_second} * static_cast<std::uint64_t>(rate.per.ns);
+  };
+  if (const auto* poisson = std::get_if<Poisson>(&arrivals)) return is_above(poisson->rate);
+  if (const auto* periodic = std::get_if<Periodic>(&arrivals)) return is_above(periodic->rate);
+  if (const auto* bursts = std::get_if<Bursts>(&arrivals))
+    return is_above(bursts->rate) || is_above(bursts->base_rate);
+  const auto* curve = std::get_if<RateCurve>(&arrivals);
+  return curve != nullptr && std::ranges::any_of(curve->points, is_above, &RatePoint::rate);
 }
 
 }  // namespace
@@ -131,6 +145,9 @@ Duration Workload::recorded_at(std::size_t index) const {
 }
 
 std::string Workload::problem() const {
+  constexpr std::uint64_t max_per_second = 100'000'000;
+  if (exceeds(arrivals, max_per_second))
+    return "the arrival rate is above " + with_commas(max_per_second) + "/s, which is the limit";
   if (speed.is_zero()) return "speed is 0: nothing would ever come";
   if (speed != Ratio{1, 1} && recorded_count() == 0) return "speed needs a recording to play";
   if (const auto key = greatest_replayed_key(*this); key && *key >= keys) {

@@ -9,6 +9,7 @@
 #include <any>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -54,6 +55,11 @@ class RecordingFile {
   virtual Problems& problems() = 0;
   // Tells the user, once, that a column is ignored.
   virtual void skip_column(std::string_view name) = 0;
+  // If the current line is a header with all of these columns, this hands their cells in each later
+  // row to `take`, and returns true. A column may have any of its names, which are in lower case
+  // and have "_" for a blank. A cell is a number if it has only digits, and else a string.
+  virtual bool read_rows(std::span<const std::vector<std::string_view>> columns,
+                         const std::function<void(std::span<const Value>)>& take) = 0;
 
  protected:
   ~RecordingFile() = default;

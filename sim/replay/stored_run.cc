@@ -4,7 +4,6 @@
 #include <filesystem>
 #include <utility>
 
-#include "sim/base/csv.h"
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
 #include "sim/output/files/summary.h"
@@ -12,6 +11,7 @@
 #include "sim/replay/stored_line.h"
 #include "sim/stored/edit.h"
 #include "sim/stored/scenario_parts.h"
+#include "sim/stored/table.h"
 #include "sim/stored/upgrade.h"
 #include "sim/trials/seeds.h"
 
@@ -106,12 +106,9 @@ StoredHistory StoredRun::history() const {
 
 std::vector<Time> StoredRun::sample_times() const {
   const std::string text = read_stored_text(folder_ + "metrics.csv").text;
-  const std::vector<CsvRow> rows = csv_rows(text, 0);
-  const std::optional<std::size_t> column = rows.empty() ? std::nullopt : rows[0].find({"to_ns"});
   std::vector<Time> times;
-  for (const CsvRow& row : rows) {
-    if (!column || *column >= row.cells.size()) continue;
-    if (const std::optional<std::uint64_t> ns = parse_seed(row.cells[*column]))
+  for (const Value& row : stored::rows_of_table(text).children) {
+    if (const std::optional<std::uint64_t> ns = parse_seed(stored::text_at(row, "to_ns")))
       times.push_back(std::min(Time{static_cast<std::int64_t>(*ns)}, outcome_.ended));
   }
   return times;

@@ -21,7 +21,9 @@ struct LoggedRequest {
   bool is_whole_request = false;     // `response` is the proxy's time, for want of the server's
   bool is_own_answer = false;        // the proxy asked no server
   bool is_error = false;             // the status is 5xx
-  bool has_unit = true;              // false if the unit of `response` is a guess
+  // If the log has a duration whose unit is unknown, these name its field and that of the stamp.
+  std::string_view lacks_unit;
+  std::string_view name_of_stamp;
   std::string_view backend;
   std::string_view server;
   std::string_view method;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <utility>
 #include <variant>
 
@@ -366,19 +367,45 @@ class CrossValidator : Validator {
         taken = zone.zone;
       }
     }
+    bool are_entries_valid = true;
+    bool joins_two_zones = false;
     for (const ZoneLatency& latency : network.zone_latency) {
       if (latency.zones.size() != 2) {
+        are_entries_valid = false;
         wrong(ErrorCode::wrong_value, places_.network,
               "network.zone_latency: between takes two names of zones");
         continue;
       }
+      joins_two_zones |= latency.zones[0] != latency.zones[1];
       for (const std::string& zone : latency.zones) {
         if (std::ranges::contains(names, zone)) continue;
+        are_entries_valid = false;
         wrong(ErrorCode::unknown_name, places_.network,
               "network.zone_latency names " + in_quotes(zone) + ", which is not a zone",
               closest(zone, names));
       }
     }
+    if (are_entries_valid && joins_two_zones) check_pairs_of_zones();
+  }
+
+  // The general latency is that of a local network, and so no guess for two distant zones.
+  void check_pairs_of_zones() {
+    const NetworkSpec& network = scenario_.network;
+    std::set<std::pair<std::string_view, std::string_view>> given;
+    for (const ZoneLatency& each : network.zone_latency)
+      given.insert(std::minmax(each.zones[0], each.zones[1]));
+    std::vector<std::string> missing;
+    for (std::size_t i = 0; i < network.zones.size(); ++i) {
+      for (std::size_t j = 0; j < i; ++j) {
+        const auto [a, b] = std::minmax(network.zones[i].zone, network.zones[j].zone);
+        if (!given.contains({a, b}))
+          missing.push_back("between " + in_quotes(a) + " and " + in_quotes(b));
+      }
+    }
+    if (!missing.empty())
+      wrong(ErrorCode::missing_key, places_.network,
+            "network.zone_latency has no entry " + first_few(missing) +
+                "; give each pair of zones a latency");
   }
 
   bool may_name_client(const Selector::Part& part) const {

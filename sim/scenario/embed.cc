@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -57,14 +58,16 @@ void add_to_list(Value& object, const std::string& key, const Element& element) 
   move_to(list->children.emplace_back(json_tree(element)), object.at);
 }
 
-// Whether the list `zone_latency` has an entry for these zones.
-bool has_latency(Value* list, const std::string& a, const std::string& b) {
-  if (list == nullptr) return false;
-  return std::ranges::any_of(list->children, [&](Value& entry) {
+// Returns the pairs of zones for which the list `zone_latency` has an entry, each in order.
+std::set<std::pair<std::string, std::string>> pairs_with_latency(Value* list) {
+  std::set<std::pair<std::string, std::string>> pairs;
+  if (list == nullptr) return pairs;
+  for (Value& entry : list->children) {
     const Value* ends = member(&entry, "between");
-    return ends != nullptr && ends->children.size() == 2 &&
-           std::minmax(ends->children[0].text, ends->children[1].text) == std::minmax(a, b);
-  });
+    if (ends != nullptr && ends->children.size() == 2)
+      pairs.insert(std::minmax(ends->children[0].text, ends->children[1].text));
+  }
+  return pairs;
 }
 
 class Embedder {
@@ -143,7 +146,11 @@ class Embedder {
     Value* name = member(network, "round_trips");
     if (name == nullptr || !name->is(Value::Kind::string) || name->text.empty()) return;
     const std::optional<std::string_view> preset = preset_round_trips(name->text);
-    const std::optional<std::string> text = preset ? std::string(*preset) : text_of(*name);
+    const std::optional<std::string> text =
+        preset
+            ? std::string(*preset)
+            : text_of(
+                  {.kind = name->kind, .text = file_without_columns(name->text), .at = name->at});
     const std::string file = preset ? name->text : path_of(name->text);
     const std::optional<RoundTrips> matrix =
         text ? read_round_trips(*text, file, problems_, notes_) : std::nullopt;
@@ -151,9 +158,10 @@ class Embedder {
     name->text.clear();
     if (!matrix) return;
     const std::vector<std::string> zones = zones_in(*matrix, named, member(network, "zones"));
+    auto known = pairs_with_latency(member(network, "zone_latency"));
     for (auto a = zones.begin(); a != zones.end(); ++a) {
       for (auto b = a; b != zones.end(); ++b) {
-        if (has_latency(member(network, "zone_latency"), *a, *b)) continue;
+        if (!known.insert(std::minmax(*a, *b)).second) continue;
         const std::optional<Duration> delay = matrix->one_way(*a, *b);
         // Many matrices have zeros on their diagonal.
         if (a == b && delay.value_or(Duration{}) == Duration{}) continue;
@@ -286,11 +294,12 @@ class Embedder {
   template <class Use>
   void with_file(const Value& v, Use use) {
     const std::string path = path_of(v.text);
-    if (!may_read(path, v, "recording")) return;
+    if (!may_read(file_without_columns(path), v, "recording")) return;
+    const std::size_t errors = problems_.count();
     RecordingLines file(path, problems_, notes_);
     if (file.next()) {
       use(file);
-    } else if (file.why().empty()) {
+    } else if (file.why().empty() && problems_.count() == errors) {
       problems_.add(ErrorCode::no_data, {file.at().source, 0, 0}, "the file is empty");
     }
     if (!file.why().empty())

@@ -19,9 +19,7 @@ namespace {
 // over the same tokens, which the parser has accepted already, and knows line and column.
 class Cursor {
  public:
-  Cursor(std::string_view text, std::uint32_t source) : text_(text), at_{source, 1, 1} {
-    if (text_.starts_with("\xEF\xBB\xBF")) offset_ = 3;
-  }
+  Cursor(std::string_view text, std::uint32_t source) : text_(text), at_{source, 1, 1} {}
 
   std::size_t offset() const { return offset_; }
   Position at() const { return at_; }
@@ -156,9 +154,11 @@ class Builder final : public JsonHandler {
   Value* append(Value::Kind kind) {
     cursor_.skip_to_value();
     SIM_ASSERT(can_start(kind, cursor_.character()), "the cursor sees the token that was parsed");
-    if (++values_ > json_max_values && limited_) {
+    // A result spells out the defaults of its scenario.
+    const std::size_t max_values = limited_ ? json_max_values : 8 * json_max_values;
+    if (++values_ > max_values) {
       fail(ErrorCode::too_large,
-           "more than " + with_commas(json_max_values) + " values in one document");
+           "more than " + with_commas(max_values) + " values in one document");
       return nullptr;
     }
     Value* v = &root_;
@@ -328,8 +328,8 @@ std::optional<Value> parse(std::string_view text, std::string_view name, bool li
     return refuse(ErrorCode::too_large, 0,
                   formatted("the text is longer than {} MiB", json_max_bytes >> 20));
   // The parser has no good message for the next three cases.
-  if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF"))
-    return refuse(ErrorCode::syntax, 0, "the text is UTF-16; expected UTF-8");
+  if (!text.empty() && static_cast<unsigned char>(text.front()) >= 0x80)
+    return refuse(ErrorCode::syntax, 0, "the text is UTF-16 or no JSON; expected JSON in UTF-8");
   if (const std::size_t zero = text.find('\0'); zero != std::string_view::npos)
     return refuse(ErrorCode::syntax, zero, "this is not text: it contains a zero byte");
   Cursor cursor(text, source);

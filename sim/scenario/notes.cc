@@ -337,20 +337,20 @@ void note_zones(const Scenario& s, const Notes& notes) {
       (network.links.empty() && std::holds_alternative<FullMesh>(network.topology)
            ? ""
            : ", unless a link has its own");
-  std::set<std::pair<std::string, std::string>> pairs;
-  for (const ZoneLatency& entry : network.zone_latency)
-    pairs.insert(std::minmax(entry.zones[0], entry.zones[1]));
-  std::vector<std::string> missing;
-  for (std::size_t i = 0; i < network.zones.size(); ++i) {
-    for (std::size_t j = 0; j < i; ++j) {
-      const auto [a, b] = std::minmax(network.zones[i].zone, network.zones[j].zone);
-      if (!pairs.contains({a, b}))
-        missing.push_back("between " + in_quotes(a) + " and " + in_quotes(b));
+  // Validation demands an entry for each pair of zones, once one pair has its own.
+  std::map<std::pair<std::string_view, std::string_view>, std::size_t> entries;
+  bool joins_two_zones = false;
+  for (std::size_t i = 0; i < network.zone_latency.size(); ++i) {
+    const std::vector<std::string>& ends = network.zone_latency[i].zones;
+    joins_two_zones |= ends[0] != ends[1];
+    const auto [entry, is_new] = entries.try_emplace(std::minmax(ends[0], ends[1]), i);
+    if (!is_new) {
+      notes.no_effect(formatted("zone_latency.{}", std::exchange(entry->second, i)),
+                      "a later entry names the same zones");
     }
   }
-  if (!missing.empty())
-    notes.add("zone_latency_missing", "zone_latency",
-              "has no entry " + first_few(missing) + instead);
+  if (network.zones.size() > 1 && !joins_two_zones)
+    notes.add("zone_latency_missing", "zone_latency", "has no entry between two zones" + instead);
   std::vector<std::string> outside;
   const NodeNames names = s.node_names();
   for (const Group& group : s.node_groups()) {
@@ -439,14 +439,6 @@ std::vector<Note> fault_dependent_notes(const Scenario& s) {
 
 std::string NeedsAbility::operator()(const Scenario& s) const {
   return s.any_has(ability) ? "" : why_lacking(ability);
-}
-
-std::string ZoneLatency::why_idle(const Scenario& s) const {
-  const std::span later(this + 1, std::to_address(s.network.zone_latency.end()));
-  const auto repeats = [&](const ZoneLatency& each) {
-    return std::ranges::is_permutation(zones, each.zones);
-  };
-  return std::ranges::any_of(later, repeats) ? "a later entry names the same zones" : "";
 }
 
 std::string MessageSpec::why_idle(const Scenario& s) const {

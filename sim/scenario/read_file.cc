@@ -10,6 +10,7 @@
 #include <array>
 #include <cerrno>
 #include <cstdio>
+#include <cstring>
 #include <filesystem>
 #include <memory>
 #include <system_error>
@@ -61,6 +62,11 @@ FileText open_file(const std::string& path, OwnedFile& file) {
   return {};
 }
 
+void drop_byte_order_mark(std::string& text) {
+  constexpr std::string_view mark = "\xEF\xBB\xBF";
+  if (text.starts_with(mark)) text.erase(0, mark.size());
+}
+
 }  // namespace
 
 ErrorCode FileText::error_code() const {
@@ -76,34 +82,54 @@ InputError FileText::to_error(const std::string& path) const {
 
 LineReader::LineReader(const std::string& path) : path_(path), file_(nullptr, &std::fclose) {
   why_ = open_file(path, file_).why;
+  if (read_more()) drop_byte_order_mark(buffer_);
+}
+
+LineReader::LineReader(std::string name, std::string text)
+    : path_(std::move(name)), file_(nullptr, &std::fclose), buffer_(std::move(text)) {}
+
+bool LineReader::read_more() {
+  constexpr std::size_t part = 65'536;
+  if (!file_ || !why_.empty() || std::feof(file_.get()) != 0) return false;
+  buffer_.erase(0, std::exchange(from_, 0));
+  const std::size_t kept = buffer_.size();
+  buffer_.resize(kept + part);
+  buffer_.resize(kept + std::fread(&buffer_[kept], 1, part, file_.get()));
+  if (std::ferror(file_.get()) != 0) why_ = failure_of(path_, errno).why;
+  if (kept > usual_file_bytes) why_ = visible(path_) + ": a line is longer than 16 MiB";
+  return why_.empty();
 }
 
 bool LineReader::next(std::string_view& line) {
-  constexpr std::size_t part = 65'536;
-  std::size_t end = buffer_.find('\n', from_);
-  while (end == std::string::npos && why_.empty() && std::feof(file_.get()) == 0) {
-    buffer_.erase(0, std::exchange(from_, 0));
-    const std::size_t kept = buffer_.size();
-    buffer_.resize(kept + part);
-    buffer_.resize(kept + std::fread(&buffer_[kept], 1, part, file_.get()));
-    if (std::ferror(file_.get()) != 0) why_ = failure_of(path_, errno).why;
-    if (kept > usual_file_bytes) why_ = visible(path_) + ": a line is longer than 16 MiB";
-    end = buffer_.find('\n', kept);
-  }
+  if (from_ >= buffer_.size()) read_more();
+  if (std::exchange(follows_return_, false) && from_ < buffer_.size() && buffer_[from_] == '\n')
+    ++from_;
+  std::size_t size = 0;
+  do {
+    const char* const begin = buffer_.data() + from_;
+    size += std::strcspn(begin + size, "\r\n");
+    while (from_ + size < buffer_.size() && begin[size] == '\0')
+      size += 1 + std::strcspn(begin + size + 1, "\r\n");
+  } while (from_ + size == buffer_.size() && read_more());
   if (!why_.empty() || from_ >= buffer_.size()) return false;
-  end = std::min(end, buffer_.size());
-  line = std::string_view(buffer_).substr(from_, end - from_);
-  from_ = end + 1;
+  line = std::string_view(buffer_).substr(from_, size);
+  follows_return_ = buffer_[from_ + size] == '\r';
+  from_ = std::min(from_ + size + 1, buffer_.size());
   return true;
 }
 
-FileText read_file(const std::string& path, std::size_t max_bytes) {
+FileText read_bytes(const std::string& path, std::size_t max_bytes) {
   OwnedFile file(nullptr, &std::fclose);
   FileText out = open_file(path, file);
   if (out.status != FileStatus::complete) return out;
+  FileText too_large{
+      FileStatus::too_large,
+      {},
+      formatted("{}: the file is larger than {} MiB", visible(path), max_bytes >> 20)};
   std::error_code unknown;
   const std::uintmax_t size = std::filesystem::file_size(path, unknown);
-  if (!unknown && size <= max_bytes) out.text.reserve(static_cast<std::size_t>(size) + 1);
+  if (!unknown && size > max_bytes) return too_large;
+  if (!unknown) out.text.reserve(static_cast<std::size_t>(size) + 1);
   std::array<char, 65'536> part;
   std::size_t got = part.size();
   while (got == part.size() && out.text.size() <= max_bytes) {
@@ -111,10 +137,14 @@ FileText read_file(const std::string& path, std::size_t max_bytes) {
     out.text.append(part.data(), got);
   }
   if (std::ferror(file.get()) != 0) return failure_of(path, errno);
-  if (out.text.size() <= max_bytes) return out;
-  const std::string why =
-      formatted("{}: the file is larger than {} MiB", visible(path), max_bytes >> 20);
-  return {FileStatus::too_large, {}, why};
+  if (out.text.size() > max_bytes) return too_large;
+  return out;
+}
+
+FileText read_file(const std::string& path, std::size_t max_bytes) {
+  FileText out = read_bytes(path, max_bytes);
+  drop_byte_order_mark(out.text);
+  return out;
 }
 
 std::string link_error(const std::string& path) {

@@ -31,22 +31,29 @@ struct FileText {
   ErrorCode error_code() const;
   InputError to_error(const std::string& path) const;
 };
+FileText read_bytes(const std::string& path, std::size_t max_bytes);
+// Reads UTF-8. The text lacks the byte order mark that some editors write.
 FileText read_file(const std::string& path, std::size_t max_bytes = usual_file_bytes);
 
-// Reads the same kinds of files line by line, whatever their size.
+// Reads the same kinds of files line by line, whatever their size. A line ends with LF, CRLF or CR.
 class LineReader {
  public:
   explicit LineReader(const std::string& path);
+  // Reads a text that is at hand.
+  LineReader(std::string name, std::string text);
   // The next line without its end, valid until the next call. False at the end and after an error.
   bool next(std::string_view& line);
   // Empty unless there was an error.
   const std::string& why() const { return why_; }
 
  private:
+  bool read_more();
+
   std::string path_;
   std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_;
   std::string buffer_;
   std::size_t from_ = 0;
+  bool follows_return_ = false;
   std::string why_;
 };
 

@@ -1,7 +1,6 @@
 #include "sim/scenario/recording_file.h"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <functional>
 #include <map>
@@ -9,21 +8,17 @@
 #include <tuple>
 #include <utility>
 
-#include "sim/base/csv.h"
 #include "sim/base/escape.h"
-#include "sim/base/parse.h"
+#include "sim/base/measured.h"
 #include "sim/base/parts.h"
 #include "sim/base/text.h"
 #include "sim/load/workload.h"
 #include "sim/scenario/access_log.h"
-#include "sim/scenario/json.h"
+#include "sim/scenario/request_table.h"
 
 namespace ballast {
 namespace {
 
-constexpr std::size_t max_notes = 20;
-// A later time, three years, counts from 1970.
-constexpr Duration latest_relative_time{100'000'000'000'000'000};
 LogParserFactory& log_parser() {
   static LogParserFactory factory = [](const std::vector<std::string>&) {
     return std::make_unique<LogParser>();
@@ -70,19 +65,6 @@ std::string as_utf8(const std::string& text) {
   return escaped;
 }
 
-// A duration, seconds since 1970, or ISO 8601.
-bool parse_stamp(std::string_view text, std::string_view unit, LoggedRequest& out) {
-  std::optional<Duration> stamp = parse_duration(std::string(text).append(unit)).value;
-  if (!stamp && unit.empty()) {
-    const std::optional<std::int64_t> instant = parse_instant(text);
-    stamp = instant ? Duration{*instant} : parse_duration(std::string(text) + "s").value;
-    if (stamp && *stamp <= latest_relative_time) return false;  // a unit was forgotten
-    out.has_fraction = text.contains('.');
-  }
-  out.stamp = stamp.value_or(Duration{});
-  return stamp && stamp->ns >= 0;
-}
-
 class RequestReader {
  public:
   RequestReader(RecordingLines& file, const Replay& options)
@@ -90,7 +72,8 @@ class RequestReader {
 
   RecordedFile read_all(std::string_view needed) {
     const std::size_t errors = file_.problems().count();
-    if (!read_csv(needed)) read_log(needed);
+    file_.allow_roles({"at", "service", "key", "server"});
+    if (file_.problems().count() == errors) read_lines(needed);
     if (keys_.size() > Workload::max_keys) {
       refuse(ErrorCode::too_large, "more than " + with_commas(Workload::max_keys) +
                                        " different keys, which is the limit; leave the column out, "
@@ -130,68 +113,16 @@ class RequestReader {
                      each.method == "POST" || each.method == "PATCH" || each.method == "LOCK"});
   }
 
-  static constexpr std::array<std::string_view, 6> headings{"at",         "at_ns", "service",
-                                                            "service_ns", "key",   "server"};
-
-  // Returns false if the first line names no known column. A file without the `needed` column is
-  // not a recording and may be private, so errors do not quote it.
-  bool read_csv(std::string_view needed) {
-    CsvRow row{whole_.source, 0, {}};
-    split_cells(file_.line(), row);
-    std::vector<std::string_view> columns;  // empty for an unknown one
-    for (const std::string_view cell : row.cells) {
-      const auto known = std::find(headings.begin(), headings.end(), cell);
-      columns.push_back(known == headings.end() ? std::string_view() : *known);
-    }
-    const auto has = [&](std::string_view name) {
-      return std::ranges::any_of(
-          columns, [&](std::string_view c) { return !c.empty() && c.starts_with(name); });
+  // Returns false unless the present line begins a table.
+  bool read_table(std::string_view needed) {
+    const auto sink = [&](const LoggedRequest& each, std::optional<std::string_view> key) {
+      add(each, key.value_or(key_of(each)));
+      is_measured_ |= !key;
     };
-    if (!has("") || parser_->read(file_.line())) return false;
-    if (const std::string name(needed); !has(name)) {
-      file_.problems().add(ErrorCode::missing_key, file_.at(),
-                           "no column is called \"" + name + "\" or \"" + name + "_ns\"");
-      return true;
-    }
-    if (options_.workers && !has("at"))
-      file_.problems().add(ErrorCode::missing_key, file_.at(), "workers needs the column \"at\"");
-    for (std::size_t i = 0; i < columns.size(); ++i) {
-      if (columns[i].empty()) file_.skip_column(row.cells[i]);
-    }
-    while (file_.next()) {
-      row.line = file_.at().line;
-      split_cells(file_.line(), row);
-      if (row.has_cells(columns.size(), file_.problems())) read_row(row, columns);
-    }
+    if (!read_request_table(file_, *parser_, {needed, options_.workers ? "at" : ""}, sink))
+      return false;
+    if (is_measured_) account_for_service_times(needed);
     return true;
-  }
-
-  void read_row(const CsvRow& row, const std::vector<std::string_view>& columns) {
-    LoggedRequest each;
-    std::string_view key;
-    for (std::size_t i = 0; i < columns.size(); ++i) {
-      const std::string_view column = columns[i];
-      const std::string_view cell = row.cells[i];
-      const std::string_view unit = column.ends_with("_ns") ? "ns" : "";
-      const auto wrong = [&](std::string_view expected) {
-        Reader(file_.problems(), column)
-            .wrong(row.cell(i, column), unit.empty() ? expected : "a number of nanoseconds");
-      };
-      if (column == "key") {
-        key = cell;
-      } else if (column == "server") {
-        each.server = cell;
-      } else if (column.starts_with("at")) {
-        if (!parse_stamp(cell, unit, each))
-          wrong(
-              "a duration such as \"250ms\", seconds since 1970, or a time such as "
-              "2025-01-31T12:00:00.250Z");
-      } else if (!column.empty() && !cell.empty()) {
-        each.response = parse_duration(std::string(cell).append(unit)).value;
-        if (!each.response || each.response->ns < 0) wrong("a duration such as \"250ms\"");
-      }
-    }
-    add(each, key);
   }
 
   std::string_view key_of(const LoggedRequest& each) const {
@@ -234,33 +165,37 @@ class RequestReader {
     return !rows_.empty();
   }
 
-  void read_log(std::string_view needed) {
+  // A title, or other lines of a log, may come before a table.
+  void read_lines(std::string_view needed) {
+    constexpr std::size_t max_lines_before_table = 100;
     std::size_t good = 0;
     std::size_t bad = 0;
     std::size_t own = 0;
     std::size_t shed = 0;
-    bool has_units = true;
     Position first_bad;
-    if (file_.line().starts_with("\x1F\x8B"))
-      return refuse(ErrorCode::syntax, "the file is compressed; unpack it with gunzip");
     do {
+      if (good == 0 && bad < max_lines_before_table && read_table(needed)) return;
       if (const std::optional<LoggedRequest> each = parser_->read(file_.line())) {
+        if (!each->lacks_unit.empty() && !each->is_own_answer) return refuse_unit(*each);
         ++good;
         own += each->is_own_answer;
         shed += each->is_own_answer && each->is_error;
-        has_units &= each->has_unit || each->is_own_answer || !each->response;
         if (!each->is_own_answer && is_chosen(*each)) add(*each, key_of(*each));
       } else if (bad++ == 0) {
         first_bad = file_.at();
       }
     } while (file_.next());
+    if (good == 0 && file_.has_named_columns())
+      return refuse(ErrorCode::missing_key, "no line has the columns that the file's name gives");
     const std::string formats =
         "JSON, a standard format of HAProxy, nginx or Envoy, or one of the replay's formats";
     if (good == 0) {
-      return file_.problems().add(ErrorCode::syntax, first_bad,
-                                  "the first line names no known column; expected " +
-                                      one_of(headings) + ", or a log in " + formats +
-                                      needs_absent_part("proxies"));
+      return file_.problems().add(
+          ErrorCode::syntax, first_bad,
+          formatted("the first line names no known column; expected at, service, key or server, "
+                    "the results of JMeter, k6 or vegeta, or a log in {}{}. For other columns, {}",
+                    formats, needs_absent_part("proxies"),
+                    file_.advice_to_name("at=COLUMN,service=COLUMN:ms")));
     }
     const std::string share = with_commas(bad) + " of the " + with_commas(good + bad) + " lines";
     if (bad > good)
@@ -288,10 +223,16 @@ class RequestReader {
               (shed == 0 ? ""
                          : ", " + with_commas(shed) +
                                " with a 5xx status; if it shed those, the true demand was higher"));
-    if (!has_units)
-      file_.note("log_without_units", "the times of ",
-                 " have no unit, so whole numbers count as milliseconds and decimals as seconds");
     account_for_service_times(needed);
+  }
+
+  void refuse_unit(const LoggedRequest& each) {
+    file_.problems().add(
+        ErrorCode::wrong_value, file_.at(),
+        formatted("{} has no unit, and the log is in no format that gives one; {}",
+                  in_quotes(each.lacks_unit),
+                  file_.advice_to_name(
+                      formatted("at={},service={}:ms", each.name_of_stamp, each.lacks_unit))));
   }
 
   void account_for_service_times(std::string_view needed) {
@@ -367,7 +308,8 @@ class RequestReader {
   }
 
   RecordedFile in_time_order() {
-    RecordedFile out{{}, keys_.texts()};
+    RecordedFile out{
+        .requests = {}, .key_names = keys_.texts(), .names_servers = servers_.size() > 0};
     std::vector<std::uint64_t> numbers;  // keys that are all small numbers stay what they are
     for (std::string& name : out.key_names) {
       std::uint64_t n = 0;
@@ -409,13 +351,8 @@ class RequestReader {
   TextNumbers logged_;  // the backends or addresses of a log, chosen or not
   bool has_backends_ = false;
   bool is_coarse_ = false;
+  bool is_measured_ = false;  // The table is that of a tool or a proxy.
 };
-
-void place_on_line(Value& v, Position line) {
-  v.at = {line.source, line.line, v.at.column};
-  v.key_at = {line.source, line.line, v.key_at.column};
-  for (Value& child : v.children) place_on_line(child, line);
-}
 
 }  // namespace
 
@@ -425,47 +362,6 @@ bool is_server_address(std::string_view text) {
   const std::size_t colon = text.find_last_not_of("0123456789");
   return text.starts_with("unix:") ||
          (colon != text.npos && text[colon] == ':' && colon + 1 < text.size());
-}
-
-RecordingLines::RecordingLines(const std::string& path, Problems& problems,
-                               std::vector<Note>& notes)
-    : reader_(path),
-      name_(in_quotes(path.substr(path.rfind('/') + 1))),
-      problems_(problems),
-      notes_(notes),
-      at_{problems.add_source(path), 0, 1} {}
-
-bool RecordingLines::next() {
-  while (reader_.next(line_)) {
-    if (++at_.line > max_lines) {
-      problems_.add(ErrorCode::too_large, at_,
-                    "more than " + with_commas(max_lines) + " lines, which is the limit");
-      return false;
-    }
-    if (at_.line == 1 && line_.starts_with("\xEF\xBB\xBF")) line_.remove_prefix(3);
-    line_ = line_.substr(0, line_.find_last_not_of(" \t\r") + 1);
-    if (!line_.empty() && line_[line_.find_first_not_of(" \t\r")] != '#') return true;
-  }
-  return false;
-}
-
-std::optional<Value> RecordingLines::json() {
-  Problems found;
-  std::optional<Value> v = parse_limited_json(line_, "", found);
-  for (const Problem& each : found.sorted())
-    problems_.add(each.code, {at_.source, at_.line, each.at.column}, each.sentence);
-  if (v) place_on_line(*v, at_);
-  return v;
-}
-
-void RecordingLines::skip_column(std::string_view name) {
-  if (notes_.size() < max_notes)
-    note("column_ignored", "the column " + in_quotes(name) + " of ", " has no effect");
-}
-
-void RecordingLines::note(NoteCode code, const std::string& before, const std::string& after) {
-  const Note added(code, before + name_ + after);
-  if (!std::ranges::contains(notes_, added)) notes_.push_back(added);
 }
 
 RecordedFile read_requests(RecordingLines& file, const Replay& options, std::string_view needed) {

@@ -1,80 +1,53 @@
 #include "sim/scenario/round_trips.h"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
-#include <span>
 
-#include "sim/base/csv.h"
 #include "sim/base/embedded.h"
-#include "sim/base/parse.h"
+#include "sim/base/measured.h"
 #include "sim/base/text.h"
+#include "sim/scenario/table.h"
 
 namespace ballast {
 namespace {
 
-// Reports a name that is empty or among the `known` ones, and adds it to them.
-void add_name(const CsvRow& row, std::size_t place, std::vector<std::string>& known,
-              Problems& problems) {
-  const Value cell = row.cell(place, {});
-  if (cell.text.empty()) {
-    problems.add(ErrorCode::wrong_value, cell.at, "expected the name of a zone");
-  } else if (std::ranges::count(known, cell.text) > 0) {
-    problems.add(ErrorCode::duplicate, cell.at, in_quotes(cell.text) + " is named twice");
-  }
-  known.push_back(cell.text);
-}
+constexpr Duration longest_delay{std::int64_t{86'400} * 1'000'000'000};
 
-// Turns a bare number of milliseconds, such as 2.5, .5 or 1e-3, into whole nanoseconds.
-std::string with_unit(std::string_view text) {
-  const std::size_t e = std::min(text.find_first_of("eE"), text.size());
-  std::string digits(text.substr(0, e));
-  const std::size_t point = std::min(digits.find('.'), digits.size());
-  if (point < digits.size()) digits.erase(point, 1);
-  std::string_view exponent = e < text.size() ? text.substr(e + 1) : "0";
-  if (exponent.starts_with('+')) exponent.remove_prefix(1);
-  std::int8_t power = 0;
-  const char* const end = exponent.data() + exponent.size();
-  const auto parsed = std::from_chars(exponent.data(), end, power);
-  if (digits.empty() || digits.find_first_not_of("0123456789") != std::string::npos ||
-      parsed.ec != std::errc{} || parsed.ptr != end)
-    return std::string(text);
-  digits.resize(static_cast<std::size_t>(std::max(static_cast<int>(point) + power + 6, 0)), '0');
-  digits.erase(0, digits.find_first_not_of('0'));
-  return (digits.empty() ? "0" : digits) + "ns";
-}
+constexpr std::string_view headings_of_senders[] = {"from",   "source",      "src",
+                                                    "origin", "from_region", "source_region"};
+constexpr std::string_view headings_of_receivers[] = {
+    "to", "destination", "dst", "dest", "target", "to_region", "destination_region"};
+// Bare numbers under the first of these are milliseconds, as ping prints them.
+constexpr std::string_view headings_of_pings[] = {"rtt", "rtt_avg", "avg_rtt", "avg"};
+constexpr std::string_view headings_of_other_times[] = {"round_trip", "rtt_median", "median", "p50",
+                                                        "mean",       "latency",    "ping",   "ms"};
 
 // Nothing if the time was not measured, or is wrong.
-std::optional<Duration> round_trip_in(const CsvRow& row, std::size_t place, Problems& problems) {
-  const std::string cell = lower(row.cells[place]);
-  if (cell.empty() || cell == "-" || cell == "-1" || cell == "null" || cell == "nan") return {};
-  const std::optional<Duration> time = parse_delay(cell);
-  if (!time)
-    problems.add(ErrorCode::wrong_value, row.cell(place, {}).at,
-                 "the round trip is " + in_quotes(row.cells[place]) +
-                     "; expected milliseconds, as in 62.5, or a time with a unit, as in 300us");
-  return time;
+std::optional<Duration> round_trip_in(Table& table, const Column& column) {
+  constexpr std::string_view unmeasured[] = {"", "-", "-1", "null", "nan", "n/a"};
+  if (std::ranges::contains(unmeasured, lower(table.cell(column.index)))) return {};
+  const std::optional<Duration> time = table.duration(column, "rtt");
+  if (time > longest_delay) table.wrong(column.index, "a round trip of at most a day");
+  return time > longest_delay ? std::nullopt : time;
 }
 
-// Nothing if the header is that of a matrix.
-std::optional<RoundTrips> read_pings(const std::vector<CsvRow>& rows, Problems& problems,
-                                     std::string& column) {
-  const CsvRow& header = rows.front();
-  const auto from =
-      header.find({"from", "source", "src", "origin", "from_region", "source_region"});
-  const auto to = header.find(
-      {"to", "destination", "dst", "dest", "target", "to_region", "destination_region"});
-  if (!from || !to) return {};
-  const std::size_t time = header
-                               .find({"rtt", "rtt_ms", "round_trip", "median", "p50", "avg", "mean",
-                                      "latency", "latency_ms", "ping", "ms"})
-                               .value_or(header.cells.size() - 1);
-  column = header.cells[time];
+RoundTrips read_pings(RecordingLines& file, Table& table, const Column& from, const Column& to) {
+  std::optional<Column> time = table.column_for("rtt", headings_of_pings);
+  if (time && time->unit.empty() &&
+      table.find(headings_of_pings).value_or(from).index == time->index)
+    time->unit = "ms";
+  if (!time) time = table.column_for("rtt", headings_of_other_times);
+  if (!time) {
+    file.problems().add(ErrorCode::missing_key, file.at(),
+                        "no column is called \"rtt\" or \"avg\"; to use another, " +
+                            file.advice_to_name("rtt=COLUMN:ms"));
+    return {};
+  }
   std::map<std::pair<std::string, std::string>, std::vector<Duration>> pings;
-  for (const CsvRow& row : std::span(rows).subspan(1)) {
-    if (!row.has_cells(header.cells.size(), problems)) continue;
-    if (const std::optional<Duration> ping = round_trip_in(row, time, problems))
-      pings[{std::string(row.cells[*from]), std::string(row.cells[*to])}].push_back(*ping);
+  while (table.next()) {
+    if (const std::optional<Duration> ping = round_trip_in(table, *time))
+      pings[{std::string(table.cell(from.index)), std::string(table.cell(to.index))}].push_back(
+          *ping);
   }
   RoundTrips matrix;
   std::set<std::string> places;
@@ -84,16 +57,67 @@ std::optional<RoundTrips> read_pings(const std::vector<CsvRow>& rows, Problems& 
     places.insert({ends.first, ends.second});
   }
   matrix.places.assign(places.begin(), places.end());
+  matrix.column_of_pings = table.headings()[time->index];
   return matrix;
+}
+
+// Reports a name that is empty or among the `known` ones, and adds it to them.
+void add_name(const std::string& name, Position at, std::set<std::string>& known,
+              Problems& problems) {
+  if (name.empty()) {
+    problems.add(ErrorCode::wrong_value, at, "expected the name of a zone");
+  } else if (!known.insert(name).second) {
+    problems.add(ErrorCode::duplicate, at, in_quotes(name) + " is named twice");
+  }
+}
+
+// The first heading may give the unit, as in "RTT (us)".
+RoundTrips read_matrix(RecordingLines& file, Table& table) {
+  const std::vector<std::string>& headings = table.headings();
+  const std::string corner = plain_heading(headings.front());
+  std::string_view unit = unit_named(std::string_view(corner).substr(corner.rfind('_') + 1));
+  if (const NamedColumn* named = file.named("rtt")) unit = named->unit;
+  RoundTrips matrix;
+  std::set<std::string> receivers, senders;
+  std::map<std::string, std::string> spellings;
+  for (std::size_t i = 1; i < headings.size(); ++i) {
+    add_name(headings[i], table.at(i), receivers, file.problems());
+    matrix.places.push_back(spellings[lower(headings[i])] = headings[i]);
+  }
+  while (table.next()) {
+    std::string sender(table.cell(0));
+    if (!receivers.contains(sender)) {
+      const auto [spelling, is_new] = spellings.try_emplace(lower(sender), sender);
+      sender = spelling->second;
+      if (is_new) matrix.places.push_back(sender);
+    }
+    add_name(sender, table.at(0), senders, file.problems());
+    for (std::size_t i = 1; i < headings.size(); ++i) {
+      if (const auto time = round_trip_in(table, {i, unit.empty() ? "ms" : unit}))
+        matrix.times[{sender, headings[i]}] = *time;
+    }
+  }
+  if (senders.empty()) matrix.places.clear();
+  return matrix;
+}
+
+RoundTrips read_either_form(RecordingLines& file) {
+  while (file.next()) {
+    Table table(file);
+    if (table.is_title()) continue;
+    const std::optional<Column> from = table.column_for("from", headings_of_senders);
+    const std::optional<Column> to = table.column_for("to", headings_of_receivers);
+    if (from && to) return read_pings(file, table, *from, *to);
+    return table.is_json() ? RoundTrips{} : read_matrix(file, table);
+  }
+  return {};
 }
 
 }  // namespace
 
 std::optional<Duration> parse_delay(std::string_view text) {
-  const std::optional<Duration> delay = parse_duration(with_unit(text)).value;
-  constexpr Duration day{std::int64_t{86'400} * 1'000'000'000};
-  if (!delay || *delay < Duration{} || *delay > day) return std::nullopt;
-  return delay;
+  const std::optional<Duration> delay = parse_measured(text, "ms");
+  return delay > longest_delay ? std::nullopt : delay;
 }
 
 std::optional<Duration> RoundTrips::one_way(const std::string& a, const std::string& b) const {
@@ -105,41 +129,24 @@ std::optional<Duration> RoundTrips::one_way(const std::string& a, const std::str
          4;
 }
 
-std::optional<RoundTrips> read_round_trips(std::string_view text, const std::string& file,
+std::optional<RoundTrips> read_round_trips(std::string_view text, const std::string& name,
                                            Problems& problems, std::vector<Note>& notes) {
-  const std::uint32_t source = problems.add_source(file, text);
-  const std::vector<CsvRow> rows = csv_rows(text, source);
-  if (rows.size() < 2 || rows.front().cells.size() < 2) {
-    problems.add(ErrorCode::syntax, {source, rows.empty() ? 0 : rows.front().line, 1},
-                 "expected a header such as \"from,east,west\", and a line for each zone");
-    return std::nullopt;
-  }
   const std::size_t problems_before = problems.count();
-  if (std::string column; const auto pings = read_pings(rows, problems, column)) {
-    notes.push_back({"round_trips_are_medians",
-                     file +
-                         ": the round trip of each pair is the median of its rows in the column " +
-                         in_quotes(column),
-                     "network.round_trips"});
-    return problems.count() > problems_before ? std::nullopt : pings;
-  }
-  RoundTrips matrix;
-  const CsvRow& header = rows.front();
-  for (std::size_t i = 1; i < header.cells.size(); ++i)
-    add_name(header, i, matrix.places, problems);
-  std::vector<std::string> senders;
-  for (const CsvRow& row : std::span(rows).subspan(1)) {
-    if (!row.has_cells(header.cells.size(), problems)) continue;
-    add_name(row, 0, senders, problems);
-    for (std::size_t i = 1; i < header.cells.size(); ++i) {
-      if (const std::optional<Duration> time = round_trip_in(row, i, problems))
-        matrix.times[{senders.back(), matrix.places[i - 1]}] = *time;
-    }
-  }
-  for (std::string& sender : senders) {
-    if (std::ranges::count(matrix.places, sender) == 0) matrix.places.push_back(std::move(sender));
+  RecordingLines file(name, problems, notes, text);
+  file.allow_roles({"from", "to", "rtt"});
+  RoundTrips matrix = read_either_form(file);
+  if (matrix.places.empty() && problems.count() == problems_before) {
+    problems.add(ErrorCode::syntax, file.at(),
+                 "expected a header such as \"from,east,west\", and a line for each zone");
   }
   if (problems.count() > problems_before) return std::nullopt;
+  if (!matrix.column_of_pings.empty()) {
+    notes.push_back({"round_trips_are_medians",
+                     formatted("{}: the round trip of each pair is the median of its rows in the "
+                               "column {}",
+                               name, in_quotes(matrix.column_of_pings)),
+                     "network.round_trips"});
+  }
   return matrix;
 }
 

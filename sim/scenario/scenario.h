@@ -104,8 +104,6 @@ struct ZoneSpec {
 struct ZoneLatency {
   std::vector<std::string> zones;
   Distribution latency;
-  // REQUIRES that this is an entry of the scenario.
-  std::string why_idle(const Scenario& s) const;
   static constexpr std::string_view name = "zone_latency";
   static constexpr std::string_view doc =
       "The delay between two zones, in both directions, or within one.";

@@ -18,7 +18,7 @@ struct StoredFormats {
   friend bool operator==(const StoredFormats&, const StoredFormats&) = default;
 };
 
-inline constexpr StoredFormats present_formats{.run = 5, .repro = 3, .trace = 8, .sweep = 7};
+inline constexpr StoredFormats present_formats{.run = 6, .repro = 4, .trace = 8, .sweep = 8};
 
 // This last line of a history keeps `ballast check` from passing a part for the whole.
 inline constexpr std::string_view cut_history_line =

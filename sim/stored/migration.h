@@ -62,5 +62,6 @@ std::vector<Migration> migrations_to_0_4();
 std::vector<Migration> migrations_within_0_4();
 std::vector<Migration> migrations_to_ready_clients();
 std::vector<Migration> migrations_to_one_engine();
+std::vector<Migration> migrations_to_small_runs();
 
 }  // namespace ballast::stored

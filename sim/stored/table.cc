@@ -16,17 +16,17 @@ std::string line_of(const Value& row, std::string Value::* part) {
 }  // namespace
 
 Value rows_of_table(std::string_view text) {
-  CsvRow header;
-  split_cells(take_line(text), header);
+  std::vector<std::string_view> header;
+  split_cells(take_line(text), ',', header);
   Value rows{Value::Kind::array};
-  for (CsvRow line; !text.empty();) {
-    split_cells(take_line(text), line);
-    line.cells.resize(header.cells.size());
+  for (std::vector<std::string_view> line; !text.empty();) {
+    split_cells(take_line(text), ',', line);
+    line.resize(header.size());
     Value& row = rows.children.emplace_back(Value{Value::Kind::object});
-    for (std::size_t i = 0; i < line.cells.size(); ++i) {
+    for (std::size_t i = 0; i < line.size(); ++i) {
       row.children.push_back({.kind = Value::Kind::string,
-                              .text = std::string(line.cells[i]),
-                              .key = std::string(header.cells[i])});
+                              .text = std::string(line[i]),
+                              .key = std::string(header[i])});
     }
   }
   return rows;

@@ -27,7 +27,8 @@ const std::vector<FormatStep>& steps() {
       {{0, 4}, {.run = 3, .repro = 1, .trace = 8, .sweep = 4}, migrations_to_0_4()},
       {{0, 4}, {.run = 4, .repro = 2, .trace = 8, .sweep = 5}, migrations_within_0_4()},
       {{0, 4}, {.run = 5, .repro = 3, .trace = 8, .sweep = 6}, migrations_to_ready_clients()},
-      {{0, 4}, {.run = 5, .repro = 3, .trace = 8, .sweep = 7}, migrations_to_one_engine()}};
+      {{0, 4}, {.run = 5, .repro = 3, .trace = 8, .sweep = 7}, migrations_to_one_engine()},
+      {{0, 4}, {.run = 6, .repro = 4, .trace = 8, .sweep = 8}, migrations_to_small_runs()}};
   return all;
 }
 

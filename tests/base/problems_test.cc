@@ -65,9 +65,9 @@ TEST_CASE("an option of the command line has a name but no line") {
 
 TEST_CASE("the marks line up with the text, whatever characters the line contains") {
   Problems problems;
-  // A byte order mark, a tab, a letter of two bytes and a control character.
+  // A tab, a letter of two bytes and a control character.
   const std::uint32_t file =
-      problems.add_source("s.json", "\xEF\xBB\xBF\t\"\xC3\xA9\": \x01\"x\"\r\n");
+      problems.add_source("s.json", "\t\"\xC3\xA9\": \x01\"x\"\r\n");
   problems.add(ErrorCode::wrong_value, {file, 1, 8}, "bad");
   CHECK(listing(problems) ==
         "s.json:1:8: error: bad\n"

@@ -63,6 +63,19 @@ class Routes(Case):
         self.beats(5, {"topology": "ring", "convergence": None}, cut)
         self.assertEqual(self.fates("n1", "n3"), [2, "cut", "cut", "cut", 2, 2, 2])
 
+    def test_each_pair_of_zones_needs_a_latency_once_one_has_it(self):
+        errors = self.errors({"zone_latency": [{"between": ["a", end], "latency": "9ms"}
+                                               for end in "bc"]})
+        require_error(errors, "missing_key", '"b" and "c"')
+
+    def test_pings_take_no_column_or_unit_by_guess(self):
+        rows = "".join(f"{a};{b};1;8000,0;0,4\n" for a, b in ("ab", "ac", "bc"))
+        for heading, ending in (("RTT avg (us)", ""), ("took", "#rtt=took:us")):
+            (self.folder / "p.csv").write_text(f"\ufeffFrom;To;min;{heading};mdev\n{rows}")
+            self.go({"round_trips": "p.csv" + ending}, 0)
+            self.assertEqual({each["latency"] for each in self.resolved()["zone_latency"]}, {"4ms"})
+        require_error(self.errors({"round_trips": "p.csv"}), "missing_key", "p.csv#rtt=")
+
     def test_round_trips_may_have_a_row_for_each_ping(self):
         pings = [("a", "b", 10), ("a", "b", 900), ("a", "b", 12), ("a", "b", ""), ("c", "a", 4),
                  ("b", "c", 8)]

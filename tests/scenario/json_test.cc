@@ -53,7 +53,7 @@ void places(const Value& v, std::string& out) {
 TEST_CASE("every value and key knows its line and column, counted in characters") {
   Problems problems;
   const std::string text =
-      "\xEF\xBB\xBF// a scenario, with: \"decoys\" {[,]}\r\n"
+      "// a scenario, with: \"decoys\" {[,]}\r\n"
       "{ \"a\": 12 /* : */, \"\xC3\xA9\\\"\" : [true,null , -1.5e3\n"
       ", \"\\u00e9\\\\\", {}],\n"
       "\t\"b\":{\"c\":\"x\"}}";

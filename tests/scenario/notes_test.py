@@ -359,13 +359,12 @@ class Sentences(NotesCase):
         zones = [{"name": "us", "nodes": [1, "c1"]}, {"name": "eu", "nodes": 2},
                  {"name": "asia", "nodes": 3}]
         latency = [{"between": ["us", other], "latency": "9ms"} for other in ("eu", "asia", "eu")]
+        latency.append({"between": ["eu", "asia"], "latency": "9ms"})
         notes = self.notes(changed(RAFT, {"network.zones": zones, "network.zone_latency": latency}))
         self.assertEqual([(note["code"], note["setting"]) for note in notes],
                          [("no_effect", "network.zone_latency.0"),
-                          ("zone_latency_missing", "network.zone_latency"),
                           ("nodes_without_zone", "network.zones")])
-        self.assertEqual(re.findall(r'"(\w+)"', notes[1]["message"]), ["asia", "eu"])
-        self.assertEqual(re.findall(r"\b[nc]\d", notes[2]["message"]), ["c2"])
+        self.assertEqual(re.findall(r"\b[nc]\d", notes[1]["message"]), ["c2"])
 
     def test_a_rate_that_the_load_replaces(self):
         given = changed(ENDPOINT, {"workload.load": "50%"})

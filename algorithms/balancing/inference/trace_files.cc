@@ -3,9 +3,8 @@
 #include <utility>
 
 #include "algorithms/balancing/inference/workload.h"
-#include "sim/base/csv.h"
+#include "sim/base/measured.h"
 #include "sim/base/packed_list.h"
-#include "sim/base/parse.h"
 
 namespace ballast {
 
@@ -61,36 +60,25 @@ std::vector<TracedPrompt> import_mooncake(RecordingFile& file) {
 
 // Nothing if the header lacks a column. Times are dates or seconds, and count from the first.
 std::optional<std::vector<TracedPrompt>> import_csv(RecordingFile& file) {
-  CsvRow row{file.at().source, 0, {}};
-  split_cells(file.line(), row);
-  const auto time = row.find({"timestamp", "arrived_at"});
-  const auto input = row.find(
-      {"contexttokens", "request tokens", "input_tokens", "prompt_tokens", "num_prefill_tokens"});
-  const auto output = row.find({"generatedtokens", "response tokens", "output_tokens",
-                                "completion_tokens", "num_decode_tokens"});
-  if (!time || !input || !output) return {};
-  const std::size_t columns = row.cells.size();
-  for (std::size_t i = 0; i < columns; ++i) {
-    if (i != time && i != input && i != output) file.skip_column(row.cells[i]);
-  }
+  const std::vector<std::string_view> columns[] = {
+      {"timestamp", "arrived_at"},
+      {"contexttokens", "request_tokens", "input_tokens", "prompt_tokens", "num_prefill_tokens"},
+      {"generatedtokens", "response_tokens", "output_tokens", "completion_tokens",
+       "num_decode_tokens"}};
   std::vector<TracedPrompt> all;
   Reader reader(file.problems(), "a number of tokens");
-  while (file.next()) {
-    row.line = file.at().line;
-    split_cells(file.line(), row);
-    if (!row.has_cells(columns, file.problems())) continue;
+  const auto take = [&](std::span<const Value> cells) {
     TracedPrompt& each = all.emplace_back();
-    const std::string_view cell = row.cells[*time];
-    const std::string seconds(cell.substr(0, std::min(cell.find('.'), cell.size()) + 4));
-    const std::optional<Duration> since = parse_duration(seconds + "s").value;
-    const std::optional<std::int64_t> ns = since >= Duration{} ? since->ns : parse_instant(cell);
-    if (!ns)
+    if (const std::optional<TimeStamp> stamp = parse_time_stamp(cells[0].text, "s")) {
+      each.timestamp = static_cast<std::uint64_t>(stamp->time / 1_ms);
+    } else {
       file.problems().add(ErrorCode::wrong_value, file.at(),
                           "expected a time such as 2023-11-16 18:15:46.680, or seconds");
-    each.timestamp = static_cast<std::uint64_t>(ns.value_or(0) / 1'000'000);
-    read(row.cell(*input, {}), each.input_length, reader, token_limits);
-    read(row.cell(*output, {}), each.output_length, reader, token_limits);
-  }
+    }
+    read(cells[1], each.input_length, reader, token_limits);
+    read(cells[2], each.output_length, reader, token_limits);
+  };
+  if (!file.read_rows(columns, take)) return {};
   if (all.empty()) file.problems().add(ErrorCode::no_data, file.at(), "the trace has no requests");
   return all;
 }

@@ -2,62 +2,62 @@
 
 #include <algorithm>
 
-#include "sim/base/csv.h"
+#include "sim/base/measured.h"
 #include "sim/base/similar_names.h"
 #include "sim/command/load.h"
+#include "sim/scenario/table.h"
 
 namespace ballast {
 namespace {
 
 constexpr std::size_t max_measured_rows = 1'000;
 
+struct NamedHeading {
+  std::string name;
+  std::string_view unit = {};
+};
+
 class MeasurementReader {
  public:
-  MeasurementReader(const ScenarioOptions& options, const CsvRow& header, Problems& problems)
+  MeasurementReader(const ScenarioOptions& options, Table& table, Problems& problems)
       : options_(options),
         scenario_(require_scenario(options)),
         metrics_(nameable_metrics(scenario_)),
-        header_(header),
+        table_(table),
         problems_(problems) {}
 
   bool check_header() {
-    const auto& names = header_.cells;
-    for (std::size_t i = 0; i < names.size(); ++i) {
-      if (std::count(names.begin(), names.begin() + static_cast<std::ptrdiff_t>(i), names[i]) > 0) {
-        problems_.add(ErrorCode::duplicate, header_.cell(i, "").at,
-                      "the column " + in_quotes(names[i]) + " appears twice");
+    for (std::size_t i = 0; i < table_.headings().size(); ++i) {
+      const NamedHeading heading = heading_at(i);
+      if (std::ranges::contains(headings_, heading.name, &NamedHeading::name)) {
+        problems_.add(ErrorCode::duplicate, table_.at(i),
+                      "the column " + in_quotes(heading.name) + " appears twice");
       }
+      headings_.push_back(heading);
     }
-    const auto is_load = [](std::string_view name) { return name == "clients" || name == "load"; };
-    if (std::none_of(names.begin(), names.end(), is_load)) {
-      problems_.add(ErrorCode::missing_key, header_.cell(0, "").at,
+    if (std::ranges::none_of(headings_, is_load, &NamedHeading::name)) {
+      problems_.add(ErrorCode::missing_key, table_.at(0),
                     "no column is called \"clients\" or \"load\"");
     }
-    if (std::none_of(names.begin(), names.end(),
-                     [&](auto name) { return find_metric(name, scenario_).metric; })) {
-      problems_.add(ErrorCode::missing_key, header_.cell(0, "").at,
+    if (std::ranges::none_of(headings_, [&](const auto& each) { return is_metric(each.name); })) {
+      problems_.add(ErrorCode::missing_key, table_.at(0),
                     "no column holds a metric; expected " + one_of(metric_names()));
     }
     return problems_.empty();
   }
 
-  MeasuredPoint read_row(const CsvRow& row) {
+  MeasuredPoint read_row() {
     MeasuredPoint point;
-    if (!row.has_cells(header_.cells.size(), problems_)) return point;
-    const std::size_t before = problems_.count();
     std::size_t loads = 0;
-    for (std::size_t i = 0; i < row.cells.size(); ++i) {
-      if (row.cells[i].empty()) continue;
-      const Value cell = row.cell(i, header_.cells[i]);
-      loads += cell.key == "clients" || cell.key == "load";
-      read_cell(cell, point);
+    for (std::size_t i = 0; i < headings_.size(); ++i) {
+      if (table_.cell(i).empty()) continue;
+      loads += is_load(headings_[i].name);
+      read_cell(i, point);
     }
     if (loads != 1)
-      problems_.add(ErrorCode::wrong_value, row.cell(0, "").at,
-                    "a row needs either clients or load");
-    if (problems_.count() == before && point.values.empty()) {
-      problems_.add(ErrorCode::missing_key, row.cell(0, "").at, "the row has no measured value");
-    }
+      problems_.add(ErrorCode::wrong_value, table_.at(0), "a row needs either clients or load");
+    if (problems_.empty() && point.values.empty())
+      problems_.add(ErrorCode::missing_key, table_.at(0), "the row has no measured value");
     point.label += to_text(point.load);
     return point;
   }
@@ -68,27 +68,50 @@ class MeasurementReader {
     for (const Metric& metric : metrics_) names.push_back(metric.name);
     return names;
   }
-  void wrong(const Value& cell, std::string_view expected) {
-    problems_.add(ErrorCode::wrong_value, cell.at,
-                  formatted("{} is {}; expected {}", cell.key, in_quotes(cell.text), expected));
+  static bool is_load(std::string_view name) { return name == "clients" || name == "load"; }
+  bool is_metric(std::string_view name) const {
+    return find_metric(name, scenario_).metric.has_value();
   }
 
-  void read_cell(const Value& cell, MeasuredPoint& point) {
-    if (cell.key == "clients" || cell.key == "load") {
-      const std::optional<OfferedLoad> load = parse_load(cell.text, cell.key == "clients");
-      if (!load) return wrong(cell, load_form(cell.key == "clients"));
+  // The user may name the column of a metric or of the load. A setting keeps its spelling.
+  NamedHeading heading_at(std::size_t index) {
+    std::vector<std::string_view> roles = metric_names();
+    roles.append_range(std::array<std::string_view, 3>{"clients", "load", "predict"});
+    for (const std::string_view role : roles) {
+      const std::string plain = plain_heading(role);
+      const std::string_view name = plain;
+      const std::optional<Column> column = table_.column_for(role, {&name, 1}, false);
+      if (column && column->index == index) return {std::string(role), column->unit};
+    }
+    const std::string& heading = table_.headings()[index];
+    return {is_metric(lower(heading)) ? lower(heading) : heading};
+  }
+
+  void read_cell(std::size_t index, MeasuredPoint& point) {
+    const auto& [name, unit] = headings_[index];
+    if (is_load(name)) {
+      const std::optional<OfferedLoad> load = parse_load(table_.number(index), name == "clients");
+      if (!load) return table_.wrong(index, load_form(name == "clients"));
       point.load = *load;
-    } else if (cell.key == "predict") {
-      if (cell.text != "yes" && cell.text != "no") return wrong(cell, "yes or no");
-      point.is_predicted = cell.text == "yes";
-    } else if (const auto metric = find_metric(cell.key, scenario_).metric) {
-      const std::optional<std::uint64_t> value = parse_bound(cell.text, metric->unit);
+    } else if (name == "predict") {
+      const std::string answer = lower(table_.cell(index));
+      if (answer != "yes" && answer != "no") return table_.wrong(index, "yes or no");
+      point.is_predicted = answer == "yes";
+    } else if (const auto metric = find_metric(name, scenario_).metric) {
+      const std::optional<Duration> time = parse_measured(table_.number(index), unit);
+      const std::optional<std::uint64_t> value =
+          parse_bound(time ? to_text(*time) : table_.number(index), metric->unit);
       if (!value || *value == 0)
-        return wrong(cell, std::string(bound_form(metric->unit)) + ", above 0");
+        return table_.wrong(index, std::string(bound_form(metric->unit)) + ", above 0");
       point.metrics.push_back(*metric);
       point.values.push_back(*value);
     } else {
-      read_setting(cell, point);
+      const bool is_number = parse_measured(table_.number(index), "s").has_value();
+      read_setting({.kind = Value::Kind::string,
+                    .text = is_number ? table_.number(index) : std::string(table_.cell(index)),
+                    .at = table_.at(index),
+                    .key = name},
+                   point);
     }
   }
 
@@ -113,28 +136,34 @@ class MeasurementReader {
   const ScenarioOptions& options_;
   Scenario scenario_;
   std::vector<Metric> metrics_;
-  const CsvRow& header_;
+  Table& table_;
   Problems& problems_;
+  std::vector<NamedHeading> headings_;
 };
 
 }  // namespace
 
 std::vector<MeasuredPoint> read_measurements(const std::string& file,
                                              const ScenarioOptions& options) {
-  FileText content = read_file(file);
-  if (content.status != FileStatus::complete)
-    throw input_error(content.error_code(), content.why, ExitCode::no_input);
-  if (content.text.starts_with("\xEF\xBB\xBF")) content.text.erase(0, 3);  // as spreadsheets write
+  const FileText content = read_file(file_without_columns(file));
+  if (content.status != FileStatus::complete) throw content.to_error(file);
   Problems problems;
-  const std::uint32_t source = problems.add_source(file, content.text);
-  const std::vector<CsvRow> rows = csv_rows(content.text, source);
+  std::vector<Note> notes;
+  RecordingLines lines(file, problems, notes, content.text);
   std::vector<MeasuredPoint> points;
-  if (rows.size() < 2 || rows.size() > max_measured_rows + 1) {
+  while (problems.empty() && lines.next()) {
+    Table table(lines);
+    if (table.is_title()) continue;
+    MeasurementReader reader(options, table, problems);
+    for (const bool is_good = reader.check_header();
+         is_good && points.size() <= max_measured_rows && table.next();)
+      points.push_back(reader.read_row());
+    break;
+  }
+  if (problems.empty() && (points.empty() || points.size() > max_measured_rows)) {
     problems.add(
-        ErrorCode::wrong_value, {source},
+        ErrorCode::wrong_value, {lines.at().source},
         "expected a header and 1 to 1,000 rows, such as \"clients,throughput\" and \"100,19500\"");
-  } else if (MeasurementReader reader(options, rows.front(), problems); reader.check_header()) {
-    for (std::size_t i = 1; i < rows.size(); ++i) points.push_back(reader.read_row(rows[i]));
   }
   if (!problems.empty()) throw problems.to_error();
   return points;

@@ -86,11 +86,23 @@ class Logs(simulator.Case):
         self.command_error(self.prepare(config, ["x " * 5000]), 65, "syntax", "HAProxy",
                            source="log")
 
-    def test_guessed_units_and_shed_requests_are_noted(self):
-        lines = ['{"ts": 1740823200.5, "duration": 0.04}',
+    def test_a_unit_is_not_guessed(self):
+        lines = ['{"ts": 1740823200.5, "duration": 18.4}', '{"ts": 1740823201.5, "duration": 18}']
+        self.command_error(self.prepare(NGINX.format(""), lines), 65, "wrong_value",
+                           "log#at=ts,service=duration:ms", source="log")
+        self.command("import p --log log#at=ts,service=duration:ms --out s.json", 0)
+        self.expect(p50=">17ms", p99="<20ms")
+
+    def test_workers_stay_those_of_each_server_if_the_log_names_none(self):
+        servers = "".join(f"  server s{i} 10.0.0.{i}:80\n" for i in range(4))
+        self.answer("backend b\n  mode http\n  balance leastconn\n" + servers,
+                    ["at,service", *(f"{i * 10}ms,50ms" for i in range(500))], "--concurrency 2")
+        self.expect(p50=">49ms", p99="<52ms")
+
+    def test_shed_requests_are_noted(self):
+        lines = ['{"ts": 1740823200.5, "duration": "0.04s"}',
                  '{"ts": 1740823201.5, "status": 503, "upstream_addr": "-"}']
         told = self.answer(NGINX.format(""), lines)
-        require_note(told, "log_without_units")
         shed = require_note(told, "log_proxy_answers_left_out")
         self.assertRegex(shed["message"], r" 1 \D* 5xx")
 

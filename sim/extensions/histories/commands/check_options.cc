@@ -1,7 +1,6 @@
 // Declares and reads the options of `ballast check`.
 #include <algorithm>
 #include <filesystem>
-#include <limits>
 
 #include "sim/base/text.h"
 #include "sim/cli/commands.h"
@@ -105,9 +104,13 @@ std::optional<history::Isolation> logged_isolation(std::filesystem::path file) {
 }
 
 std::string text_of(const std::string& file) {
-  FileText found = read_file(file, std::numeric_limits<std::size_t>::max());
+  constexpr std::size_t max_history_bytes = std::size_t{1} << 30;
+  FileText found = read_file(file, max_history_bytes);
   if (found.status == FileStatus::complete) return std::move(found.text);
-  throw input_error(found.error_code(), found.why, ExitCode::no_input, "ballast check");
+  const bool is_too_large = found.status == FileStatus::too_large;
+  throw input_error(found.error_code(), found.why,
+                    is_too_large ? ExitCode::invalid_scenario : ExitCode::no_input,
+                    "ballast check");
 }
 
 // Chooses the model by the operations. Returns an exit code if the workload has its own judge.

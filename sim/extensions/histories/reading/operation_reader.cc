@@ -76,6 +76,7 @@ void OperationReader::fill(ParsedLine& line, const Datum& map) {
   };
   line.type = text("type");
   line.f = text("f");
+  line.is_custom = map.find("other_key") != nullptr;
   line.is_final = map.find("final?") != nullptr;
   if (const Datum* process = map.find("process"); process != nullptr) {
     const bool is_text = process->kind == Datum::Kind::text && !process->text.empty();
@@ -149,6 +150,7 @@ void OperationReader::add(const ParsedLine& line) {
   }
   if (!line.wrong.empty()) return complain(ErrorCode::wrong_value, line, std::string(line.wrong));
   note_time(line);
+  if (line.is_custom) return;
   if (line.has_process) return take(line);
   if (line.by_nemesis && line.f == "history_cut_short")
     return complain(ErrorCode::too_large, line,

@@ -43,7 +43,8 @@ struct ParsedLine {
   bool has_applied = false;
   bool has_sum = false;
   bool applied = true;
-  bool is_final = false;  // see PlainOperation
+  bool is_custom = false;  // A run has written the line, and has not judged its operation either.
+  bool is_final = false;   // see PlainOperation
   Word process = 0;
   std::int64_t time = 0;
   Word key = nil;

@@ -37,7 +37,6 @@ class EdnReader {
       : text_(text), reader_(reader), number_(number) {}
 
   void read() {
-    if (text_.starts_with("\xEF\xBB\xBF")) at_ = 3;
     const std::size_t bad = utf8_until(text_);
     if (bad < text_.size()) {
       while (at_ < bad) advance();
@@ -324,7 +323,6 @@ bool has_columns(std::string_view text) {
 }
 
 void read_columns(std::string_view text, OperationReader& reader) {
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
   const bool is_log = text.contains(logger);
   for (std::uint32_t number = 1; !text.empty(); ++number) {
     const std::string_view line = take_line(text);

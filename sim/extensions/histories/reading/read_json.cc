@@ -162,6 +162,7 @@ class FlatLine {
       return line.has_sum = word(line.sum) && line.sum > -Values::max_integer &&
                             line.sum < Values::max_integer;
     }
+    line.is_custom |= key == "other_key";
     std::string_view ignored;
     std::int64_t number = 0;
     return text(ignored) || integer(number) || take("null") || take("true") || take("false");
@@ -316,7 +317,6 @@ void read_json_array(std::string_view text, OperationReader& reader) {
 }
 
 void read_json_lines(std::string_view text, OperationReader& reader) {
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
   ParsedLine line;
   std::uint32_t number = 0;
   while (!text.empty()) {

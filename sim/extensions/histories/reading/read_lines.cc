@@ -49,9 +49,7 @@ void read_lines(std::string_view text, OperationReader& reader) {
     line.number = 1;
     return reader.complain(ErrorCode::syntax, line, std::string(advice));
   }
-  std::string_view body = text;
-  if (body.starts_with("\xEF\xBB\xBF")) body.remove_prefix(3);
-  body = without_blanks(body);
+  const std::string_view body = without_blanks(text);
   if (body.starts_with("[") && opens_map(without_blanks(body.substr(1)), '"')) {
     return read_json_array(text, reader);
   }

@@ -55,7 +55,12 @@ PlainHistory read_plain(std::string_view text, const std::string& name, Problems
 GuessedModel guess_model(const PlainHistory& history) {
   const Values& values = history.values;
   const auto any = [&](const auto& test) { return std::ranges::any_of(history.operations, test); };
-  if (history.find("txn") != nullptr) {
+  const bool has_only_micro_operations = !any([&](const PlainOperation& each) {
+    return !each.f.empty() || !Values::is_list(each.argument) ||
+           !std::ranges::all_of(values.elements(each.argument), Values::is_list);
+  });
+  if (history.find("txn") != nullptr ||
+      (has_only_micro_operations && !history.operations.empty())) {
     const bool appends = any([&](const PlainOperation& each) {
       return values.json(each.argument).find("[\"append\"") != std::string::npos;
     });

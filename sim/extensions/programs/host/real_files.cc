@@ -67,7 +67,7 @@ struct Copier {
     if (is_file) {
       if (!target.has_filename())
         throw refusal("it is a file, so its path on the node must not end with /");
-      FileText content = read_file(directory / name, disk_size);
+      FileText content = ballast::read_bytes(directory / name, disk_size);
       if (content.status != FileStatus::complete) throw refusal(content.why);
       copies.push_back({guest_path(target), std::move(content.text), name, mode});
     } else if (fs::is_directory(status)) {

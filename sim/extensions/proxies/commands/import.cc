@@ -65,16 +65,18 @@ importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scena
   if (arguments.has("--rate"))
     throw UsageError{ErrorCode::conflict, "--log gives the arrivals; leave out --rate"};
   std::error_code ignored;
-  if (std::filesystem::is_other(std::filesystem::status(arguments.text("--log"), ignored)))
+  const std::string file = file_without_columns(arguments.text("--log"));
+  if (std::filesystem::is_other(std::filesystem::status(file, ignored)))
     throw UsageError{ErrorCode::unsupported,
                      "--log is read more than once, so it cannot be a pipe; save it to a file"};
   const auto resolved = [&](const std::filesystem::path& path) {
     return std::filesystem::weakly_canonical(std::filesystem::absolute(path, ignored), ignored);
   };
-  const auto log = resolved(arguments.text("--log"));
+  const auto log = resolved(file);
   const auto folder = resolved(std::filesystem::absolute(scenario.file, ignored).parent_path());
   answers.log = log.lexically_relative(folder).string();
   if (answers.log.starts_with("../")) answers.log = log.string();
+  answers.log += arguments.text("--log").substr(file.size());
   if (place_in(folder.string(), log.string()) != FilePlace::below)
     scenario.recordings = log.parent_path().string();
   return answers;
@@ -132,14 +134,22 @@ std::vector<Note> answer_from_log(const Arguments& arguments, const Imported& dr
                                   importing::Answers& answers) {
   const bool needs_time =
       answers.fault != importing::ServerFault::none && !arguments.has("--fault-at");
-  if (answers.log.empty() || !(needs_time || draft.needs_posts)) return {};
+  const bool needs_servers = answers.concurrency && !answers.service;
+  if (answers.log.empty() || !(needs_time || needs_servers || draft.needs_posts)) return {};
   Problems later;
   std::vector<Note> notes, chosen;
   RecordingLines lines(arguments.text("--log"), later, notes);
   if (!lines.next()) return {};
   const auto [servers, formats] = answers.logged.value_or(draft.logged);
-  const auto [all, keys, posts] =
+  const auto [all, keys, posts, names_servers] =
       read_requests(lines, {{}, LoggedKey::none, {}, servers, formats}, "at");
+  if (needs_servers && !names_servers && draft.active_servers > 1) {
+    answers.servers_in_log = draft.active_servers;
+    chosen.push_back({"assumed_shared_queue",
+                      formatted("the log names no servers, so its requests waited for any worker "
+                                "of all {} servers",
+                                draft.active_servers)});
+  }
   if (draft.needs_posts && posts > 0) {
     answers.posts = Ratio{posts, all.size()};
     chosen.push_back({"assumed_post_share",

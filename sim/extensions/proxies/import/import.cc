@@ -96,6 +96,7 @@ void list_servers(Draft& draft) {
       limits.push_back(std::to_string(server.max_connections));
     }
     backups += server.is_backup ? count : 0;
+    draft.result.active_servers += server.is_backup || server.is_disabled ? 0 : count;
     draft.note(server.directive, Fate::taken,
                count == 1 ? first : first + " to n" + std::to_string(addresses.size() + 1));
     if (server.is_disabled) draft.note(server.directive, Fate::taken, "gets no requests");
@@ -135,7 +136,7 @@ std::string replay_text(const Draft& draft) {
   std::string text =
       "\"requests\": " + json_of(answers.log) + ", \"key\": " + json_of(draft.logged_key);
   if (answers.concurrency && !answers.service)
-    text += ", \"workers\": " + std::to_string(*answers.concurrency);
+    text += ", \"workers\": " + std::to_string(*answers.concurrency * answers.servers_in_log);
   const auto add = [&](std::string_view key, Words list) {
     for (std::string& each : list) each = json_of(each);
     if (!list.empty()) text += formatted(", {}: [{}]", json_of(key), joined(list));
@@ -274,7 +275,6 @@ bool is_proxy_configuration(std::string_view text) {
 
 std::optional<Imported> import_proxy(const std::string& file, std::string_view text,
                                      const Answers& answers, Problems& problems) {
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
   const std::uint32_t source = problems.add_source(file, text);
   Draft draft{answers, problems};
   draft.result.assumed = answers.assumed;

@@ -46,6 +46,8 @@ struct Answers {
   std::optional<Ratio> posts = {};  // the share of requests that are not idempotent
   bool is_real = false;             // the product's own binary takes the place of the model
   std::vector<Note> assumed = {};   // tells which of these answers come from the log
+  // If the log names no servers, the workers of so many count together.
+  std::uint64_t servers_in_log = 1;
 };
 
 enum class Fate : std::uint8_t { taken, approximated, ignored };
@@ -67,6 +69,7 @@ struct Imported {
   std::string product;
   std::string backend;
   std::size_t servers = 0;
+  std::size_t active_servers = 0;  // These are neither backups nor disabled.
   // An unread parameter has a remark of its own, at the position of its directive.
   std::multimap<Position, Remark> remarks;
   // Each code begins with "assumed_", which sets these apart among the notes of a scenario.

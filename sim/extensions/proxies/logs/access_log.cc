@@ -12,7 +12,7 @@ namespace {
 
 // This matches Envoy's default format, and Istio's.
 constexpr std::string_view envoy_format =
-    R"([$start_time] "$request" $status $_ $duration $upstream_service_time "$_" "$_" "$_" "$_" )"
+    R"([$start_time] "$request" $status $_ $duration_ms $upstream_service_time "$_" "$_" "$_" "$_" )"
     R"("$upstream_host"$_)";
 
 // HAProxy's formats httplog and tcplog come first. Syslog may cut their lines short.
@@ -75,6 +75,8 @@ std::optional<LoggedRequest> read_combined(std::string_view line) {
       fields.set({Role::server}, value);
     } else if (!name.empty()) {
       fields.set(field_named(name), value);
+    } else if (value.ends_with("ms")) {
+      fields.set({Role::total}, value);  // Traefik
     } else if (is_time) {
       fields.set({fields.has(Role::total) ? Role::upstream : Role::total, "s"}, value);
     }
@@ -84,12 +86,16 @@ std::optional<LoggedRequest> read_combined(std::string_view line) {
 
 // {"upstream": {"addr": ...}} counts as upstream_addr.
 void read_members(const Value& object, LineFields& fields) {
+  const auto has = [&](std::string_view key) { return object.find(key) != nullptr; };
+  const bool is_of_envoy = has("start_time") && (has("upstream_host") || has("response_flags") ||
+                                                 has("upstream_service_time"));
   for (const Value& member : object.children) {
     if (member.is(Value::Kind::object)) {
       read_members(member, fields);
     } else if (!member.is(Value::Kind::array)) {
       const Field nested = field_named(object.key + "_" + member.key);
-      fields.set(nested.role != Role::none ? nested : field_named(member.key), member.text);
+      fields.set(nested.role != Role::none ? nested : field_named(member.key, is_of_envoy),
+                 member.text);
     }
   }
 }

@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "sim/base/csv.h"
-#include "sim/base/parse.h"
+#include "sim/base/measured.h"
 #include "sim/base/text.h"
 
 namespace ballast::logs {
@@ -16,7 +15,7 @@ constexpr std::pair<Field, std::string_view> names[] = {
     {{start}, " start_time startTime accept_date request_date %t %T %Tl %tr %trg %trl %Ts "},
     {{end}, " time_local time_iso8601 msec time timestamp @timestamp ts date datetime "},
     {{total, "s"}, " request_time requestTime rt session_time "},
-    {{total, "ms"}, " duration_ms %Ta %Tt %Tu "},
+    {{total, "ms"}, " duration_ms latency_ms response_time_ms %Ta %Tt %Tu "},
     {{total}, " duration response_time responsetime responseTime req_time reqtime latency "},
     {{upstream, "s"}, " upstream_response_time upstreamResponseTime upstream_session_time urt "},
     {{upstream, "ms"}, " upstream_service_time x_envoy_upstream_service_time %Tr "},
@@ -36,27 +35,7 @@ constexpr std::pair<Field, std::string_view> names[] = {
      " upstream_addr upstreamAddr upstream_address upstream_host upstreamhost upstream %s "}};
 
 // This limit keeps all sums of times far from overflow.
-constexpr Duration longest{100'000'000'000'000'000};
-
-std::optional<Duration> duration_of(std::string_view text, std::string_view unit) {
-  if (text.starts_with('+')) text.remove_prefix(1);
-  while (text.size() > 1 && text[0] == '0' && text[1] != '.') text.remove_prefix(1);
-  if (text.find_first_not_of("0123456789.") != text.npos) return {};
-  const std::size_t point = std::min(text.find('.'), text.size());
-  if (unit.empty()) unit = point < text.size() ? "s" : "ms";
-  return parse_duration(std::string(text.substr(0, point + 7)).append(unit)).value;
-}
-
-// 06/Feb/2009:12:14:14.655, 10/Oct/2000:13:55:36 -0700, or ISO 8601.
-std::optional<std::int64_t> logged_date(std::string_view text) {
-  if (text.size() < 20 || text[2] != '/') return parse_instant(text);
-  const std::size_t place =
-      std::string_view("JanFebMarAprMayJunJulAugSepOctNovDec").find(text.substr(3, 3));
-  if (place == std::string_view::npos) return std::nullopt;
-  std::string iso(text.substr(7, 4));
-  iso.append(place < 27 ? "-0" : "-").append(std::to_string(place / 3 + 1)).append("-");
-  return parse_instant(iso.append(text.substr(0, 2)).append("T").append(text.substr(12)));
-}
+constexpr Duration longest = latest_relative_time;
 
 // The target of a request line such as GET /a?b HTTP/1.1. HAProxy logs a whole URL for HTTP/2.
 std::string_view target_of(std::string_view request) {
@@ -67,19 +46,15 @@ std::string_view target_of(std::string_view request) {
   return target.substr(std::min(target.find('/', scheme + 3), target.size()));
 }
 
-std::optional<Duration> stamp_of(std::string_view text) {
-  if (const std::optional<std::int64_t> date = logged_date(text)) return Duration{*date};
-  const std::optional<Duration> since_1970 = duration_of(text, text.size() == 13 ? "" : "s");
-  return since_1970 > longest ? since_1970 : std::nullopt;
-}
-
 }  // namespace
 
-Field field_named(std::string_view name) {
+Field field_named(std::string_view name, bool is_of_envoy) {
+  if (is_of_envoy && name == "duration") return {total, "ms"};
   std::string word = " " + std::string(name) + " ";
   std::ranges::replace(word, '-', '_');
   for (const auto& [field, list] : names) {
-    if (list.find(word) != list.npos) return field;
+    if (const std::size_t at = list.find(word); at != list.npos)
+      return {field.role, field.unit, list.substr(at + 1, name.size())};
   }
   return {};
 }
@@ -94,15 +69,21 @@ bool LineFields::set(Field field, std::string_view text) {
     const std::string_view before = text.substr(0, blank);
     if (before.ends_with(',') || before.ends_with(" :")) text.remove_prefix(blank + 1);
   }
-  Entry entry{text.empty() || text == "-1" ? "-" : text};
+  Entry entry{.text = text.empty() || text == "-1" ? "-" : text, .name = field.name};
   Entry& old = entries_[static_cast<std::size_t>(role)];
   if (role == start || role == end) {
-    if (!(entry.time = stamp_of(text))) return false;
-    if (old.text.find('.') != text.npos) return true;  // the finer of two dates stays
-  } else if (role >= total && role <= status && entry.text != "-") {
-    entry.time = duration_of(text, field.unit);
-    if (!entry.time || entry.time > longest) return false;
-    entry.has_unit = !field.unit.empty();
+    const std::optional<TimeStamp> stamp = parse_time_stamp(text);
+    if (!stamp || stamp->time <= latest_relative_time) return false;
+    if (old.has_fraction) return true;  // the finer of two dates stays
+    entry.time = stamp->time;
+    entry.has_fraction = stamp->has_fraction;
+  } else if (role == status && entry.text != "-") {
+    if (text.find_first_not_of("0123456789") != text.npos) return false;
+  } else if (role >= total && role < status && entry.text != "-") {
+    entry.time = parse_measured(text, field.unit);
+    entry.lacks_unit = !entry.time && field.unit.empty() && parse_measured(text, "ns");
+    if (!entry.lacks_unit && (!entry.time || entry.time > longest)) return false;
+    if (entry.lacks_unit && old.time) return true;
     if (role == total && old.time && old.time < entry.time) return true;  // %Tt includes idle time
   } else if (role > Role::request && text.find(' ') != text.npos) {
     return false;
@@ -117,7 +98,10 @@ void LineFields::add_times(LoggedRequest& out) const {
   const Duration before = length(reading) + length(queued) + length(connecting);
   out.is_whole_request = !at(upstream).time && !has(connecting);
   out.response = at(upstream).time;
-  out.has_unit = at(out.response ? upstream : total).has_unit;
+  // Without its unit, the proxy's time is of no use, but also of no harm beside the server's.
+  if (const Entry& used = at(text(upstream).empty() || text(upstream) == "-" ? total : upstream);
+      used.lacks_unit)
+    out.lacks_unit = used.name;
   if (!out.response && at(total).time >= before) out.response = length(total) - before;
   if (has(start)) {
     out.arrival = length(reading);
@@ -139,7 +123,8 @@ std::optional<LoggedRequest> LineFields::request() const {
   const auto word = [&](Role role) { return text(role) == "-" ? "" : text(role); };
   LoggedRequest out;
   out.stamp = *date.time;
-  out.has_fraction = date.text.find('.') != date.text.npos || date.text.size() == 13;
+  out.has_fraction = date.has_fraction;
+  out.name_of_stamp = date.name;
   if (!out.has_fraction && at(milliseconds).time) {
     out.stamp += *at(milliseconds).time;
     out.has_fraction = true;

@@ -32,13 +32,13 @@ enum class Role : std::uint8_t {
 
 struct Field {
   Role role = Role::none;
-  // Of a duration. If it is empty, decimals mean seconds, and whole numbers milliseconds.
-  std::string_view unit = {};
+  std::string_view unit = {};  // Of a duration. If it is empty, only the value can give one.
+  std::string_view name = {};
 };
 
 // Takes a variable of nginx or Envoy in lower case, an alias of HAProxy with its %, or a usual key
-// of JSON.
-Field field_named(std::string_view name);
+// of JSON. Only in a log of Envoy does "duration" have a unit.
+Field field_named(std::string_view name, bool is_of_envoy = false);
 
 class LineFields {
  public:
@@ -54,7 +54,9 @@ class LineFields {
   struct Entry {
     std::string_view text;
     std::optional<Duration> time = {};
-    bool has_unit = true;
+    std::string_view name = {};
+    bool lacks_unit = false;
+    bool has_fraction = false;
   };
   const Entry& at(Role role) const { return entries_[static_cast<std::size_t>(role)]; }
   std::string_view text(Role role) const { return at(role).text; }

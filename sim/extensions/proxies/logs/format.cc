@@ -41,8 +41,8 @@ LogFormat::LogFormat(std::string_view format) : is_json_(format.starts_with("%{+
 }
 
 // Nothing separates two fields as in $uri$args, so they count as the first.
-void LogFormat::add(std::string_view name) {
-  if (parts_.empty() || !literal().empty()) parts_.push_back({field_named(name)});
+void LogFormat::add(std::string_view name, bool is_of_envoy) {
+  if (parts_.empty() || !literal().empty()) parts_.push_back({field_named(name, is_of_envoy)});
 }
 
 // DURATION% or REQ(X-ENVOY-ORIGINAL-PATH?:PATH)%
@@ -50,7 +50,8 @@ void LogFormat::take_envoy(std::string_view& rest) {
   const std::string_view name = take_name(rest);
   const std::string_view header = take_bracketed(rest, '(', ')');
   take_until(rest, '%');
-  add(lower(name == "REQ" || name == "RESP" ? header.substr(header.rfind(':') + 1) : name));
+  add(lower(name == "REQ" || name == "RESP" ? header.substr(header.rfind(':') + 1) : name),
+      /*is_of_envoy=*/true);
 }
 
 // Tr, {+Q}r, (key)ST or [src]. Captured headers may be absent, together with their blank.

@@ -23,7 +23,7 @@ class LogFormat {
     std::string then = {};  // the literal text after the field
   };
   std::string& literal() { return parts_.empty() ? opening_ : parts_.back().then; }
-  void add(std::string_view name);
+  void add(std::string_view name, bool is_of_envoy = false);
   void take_envoy(std::string_view& rest);
   void take_haproxy(std::string_view& rest);
   std::optional<LoggedRequest> match(std::size_t part, std::string_view rest,

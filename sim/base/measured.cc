@@ -1,0 +1,151 @@
+#include "sim/base/measured.h"
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "sim/base/parse.h"
+
+namespace ballast {
+namespace {
+
+constexpr std::string_view decimal_digits = "0123456789";
+
+struct MeasuredUnit {
+  std::string_view name;
+  int power;  // The unit has ten to this power of nanoseconds.
+  std::string_view spellings;
+};
+constexpr MeasuredUnit measured_units[] = {
+    {"s", 9, " s sec secs second seconds "},
+    {"ms", 6, " ms msec millis millisecond milliseconds "},
+    {"us", 3, " us \u00b5s \u03bcs usec micros microsecond microseconds "},
+    {"ns", 0, " ns nsec nanos nanosecond nanoseconds "}};
+
+class Scanner {
+ public:
+  explicit Scanner(std::string_view text) : rest_(text) {}
+
+  bool skip(std::string_view any) {
+    const bool found = !rest_.empty() && any.contains(rest_[0]);
+    if (found) rest_.remove_prefix(1);
+    return found;
+  }
+  std::string_view take(std::size_t size) {
+    const std::string_view taken = rest_.substr(0, size);
+    rest_.remove_prefix(taken.size());
+    return taken;
+  }
+  std::string_view digits() { return take(rest_.find_first_not_of(decimal_digits)); }
+  // Takes exactly so many digits, and then one of the characters `then`, if there are any.
+  int number(std::size_t size, int most, std::string_view then = {}) {
+    const std::string_view text = take(size);
+    unsigned value = 0;
+    is_good &= text.size() == size &&
+               std::from_chars(text.begin(), text.end(), value).ptr == text.end() &&
+               std::cmp_less_equal(value, most) && (then.empty() || skip(then));
+    return static_cast<int>(value);
+  }
+  std::string_view rest() const { return rest_; }
+
+  bool is_good = true;
+
+ private:
+  std::string_view rest_;
+};
+
+std::chrono::year_month_day take_date(Scanner& text) {
+  constexpr std::string_view months = "Jan/Feb/Mar/Apr/May/Jun/Jul/Aug/Sep/Oct/Nov/Dec/";
+  constexpr int last_year = 2200;
+  if (text.rest().size() > 2 && text.rest()[2] == '/') {
+    const int day = text.number(2, 31, "/");
+    const std::size_t place = months.find(text.take(4));
+    const int month = place % 4 == 0 ? static_cast<int>(place / 4) + 1 : 0;
+    return std::chrono::year(text.number(4, last_year, ": ")) / month / day;
+  }
+  const int year = text.number(4, last_year, "-/");
+  const int month = text.number(2, 12, "-/");
+  return std::chrono::year(year) / month / text.number(2, 31, "Tt ");
+}
+
+std::optional<TimeStamp> parse_date(std::string_view whole) {
+  Scanner text(whole);
+  const std::chrono::year_month_day date = take_date(text);
+  if (!text.is_good || !date.ok() || date.year() < std::chrono::year(1974)) return std::nullopt;
+  std::int64_t minutes = std::chrono::sys_days(date).time_since_epoch().count() * 24 * 60;
+  minutes += std::int64_t{60} * text.number(text.rest().find(':') == 1 ? 1 : 2, 23, ":");
+  minutes += text.number(2, 59, ":");
+  const std::int64_t seconds = text.number(2, 60);
+  const bool has_fraction = text.skip(".,");
+  const std::string fraction = "0." + std::string(has_fraction ? text.digits() : "");
+  text.skip(" ");
+  if (const int sign = text.rest().starts_with('-') ? -1 : 1; text.skip("+-")) {
+    minutes -= std::int64_t{60} * sign * text.number(2, 23);
+    text.skip(":");
+    if (!text.rest().empty()) minutes -= std::int64_t{sign} * text.number(2, 59);
+    text.skip(" ");
+  }
+  constexpr std::string_view names_of_utc[] = {"", "Z", "z", "UTC", "GMT"};
+  if (!text.is_good || !std::ranges::contains(names_of_utc, text.rest())) return std::nullopt;
+  return TimeStamp{Duration{(minutes * 60 + seconds) * 1'000'000'000} +
+                       parse_measured(fraction, "s").value_or(Duration{}),
+                   has_fraction};
+}
+
+}  // namespace
+
+std::string_view unit_named(std::string_view name) {
+  for (const MeasuredUnit& each : measured_units) {
+    if (name == each.name) return each.name;
+  }
+  const std::string word = " " + std::string(name) + " ";
+  for (const MeasuredUnit& each : measured_units) {
+    if (!name.contains(' ') && each.spellings.contains(word)) return each.name;
+  }
+  return {};
+}
+
+std::optional<Duration> parse_measured(std::string_view whole, std::string_view unit) {
+  Scanner text(whole);
+  text.skip("+");
+  std::string digits(text.digits());
+  auto point = std::ssize(digits);
+  if (text.skip(".")) digits += text.digits();
+  if (digits.empty()) return std::nullopt;
+  if (text.skip("eE")) {
+    const int sign = text.rest().starts_with('-') ? -1 : 1;
+    text.skip("+-");
+    const std::string_view exponent = text.digits();
+    std::uint8_t power = 0;
+    if (std::from_chars(exponent.begin(), exponent.end(), power).ec != std::errc{}) return {};
+    point += std::ptrdiff_t{sign} * power;
+  }
+  text.skip(" ");
+  const auto* const found = std::ranges::find(
+      measured_units, text.rest().empty() ? unit : unit_named(text.rest()), &MeasuredUnit::name);
+  if (found == std::end(measured_units)) return parse_duration(whole).value;  // minutes or more
+  digits.resize(static_cast<std::size_t>(std::max<std::ptrdiff_t>(point + found->power, 0)), '0');
+  Duration time;
+  const char* const first = digits.data();
+  const bool fits =
+      std::from_chars(first, first + digits.size(), time.ns).ec != std::errc::result_out_of_range;
+  return fits ? std::optional(time) : std::nullopt;
+}
+
+std::optional<TimeStamp> parse_time_stamp(std::string_view text, std::string_view unit) {
+  if (text.contains(':')) return parse_date(text);
+  if (const std::optional<Duration> time = parse_measured(text, unit)) {
+    const bool is_whole_second = unit == "s" && text.find_first_not_of(decimal_digits) == text.npos;
+    return TimeStamp{*time, !is_whole_second || *time <= latest_relative_time};
+  }
+  // Only one of the units leads to a time between 1973 and 2262.
+  for (const MeasuredUnit& each : measured_units) {
+    if (unit.empty() && parse_measured(text, each.name) > latest_relative_time)
+      return parse_time_stamp(text, each.name);
+  }
+  return std::nullopt;
+}
+
+}  // namespace ballast

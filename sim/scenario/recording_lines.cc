@@ -1,0 +1,144 @@
+#include "sim/scenario/recording_lines.h"
+
+#include <algorithm>
+
+#include "sim/base/measured.h"
+#include "sim/base/read.h"
+#include "sim/base/text.h"
+#include "sim/scenario/json.h"
+#include "sim/scenario/table.h"
+
+namespace ballast {
+namespace {
+
+constexpr std::size_t max_notes = 20;
+
+void place_on_line(Value& v, Position line) {
+  v.at = {line.source, line.line, v.at.column};
+  v.key_at = {line.source, line.line, v.key_at.column};
+  for (Value& child : v.children) place_on_line(child, line);
+}
+
+}  // namespace
+
+std::string file_without_columns(const std::string& name) {
+  const std::size_t mark = name.rfind('#');
+  const std::size_t end = name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_", mark + 1);
+  return mark != name.npos && end != name.npos && name[end] == '=' ? name.substr(0, mark) : name;
+}
+
+RecordingLines::RecordingLines(const std::string& name, Problems& problems,
+                               std::vector<Note>& notes, std::optional<std::string_view> text)
+    : path_(file_without_columns(name)),
+      reader_(text ? LineReader(path_, std::string(*text)) : LineReader(path_)),
+      name_(path_.substr(path_.rfind('/') + 1)),
+      problems_(problems),
+      notes_(notes),
+      at_{text ? problems.add_source(path_, *text) : problems.add_source(path_), 0, 1} {
+  std::string_view rest = std::string_view(name).substr(std::min(path_.size() + 1, name.size()));
+  while (!rest.empty()) {
+    std::string_view column = take_until(rest, ',');
+    const std::string_view role = take_until(column, '=');
+    const std::size_t colon = column.rfind(':');
+    const std::string_view unit = colon == column.npos ? "" : unit_named(column.substr(colon + 1));
+    columns_.push_back({std::string(role),
+                        std::string(unit.empty() ? column : column.substr(0, colon)),
+                        std::string(unit)});
+  }
+}
+
+bool RecordingLines::next_of_any_kind() {
+  if (!reader_.next(line_)) return false;
+  if (++at_.line > max_lines) {
+    problems_.add(ErrorCode::too_large, at_,
+                  "more than " + with_commas(max_lines) + " lines, which is the limit");
+    return false;
+  }
+  if (at_.line > 1) return true;
+  if (line_.starts_with("\x1F\x8B")) {
+    problems_.add(ErrorCode::syntax, {at_.source}, "the file is compressed; unpack it with gunzip");
+  } else if (line_.contains('\0')) {
+    problems_.add(ErrorCode::syntax, {at_.source},
+                  "the file is no text in UTF-8, but perhaps UTF-16; save it as CSV in UTF-8");
+  } else {
+    return true;
+  }
+  return false;
+}
+
+bool RecordingLines::next() {
+  while (next_of_any_kind()) {
+    const std::size_t first = line_.find_first_not_of(" \t");
+    if (first == line_.npos || line_[first] == '#') continue;
+    line_ = line_.substr(0, line_.find_last_not_of(' ') + 1);
+    return true;
+  }
+  return false;
+}
+
+const NamedColumn* RecordingLines::named(std::string_view role) const {
+  const auto found = std::ranges::find(columns_, role, &NamedColumn::role);
+  return found == columns_.end() ? nullptr : &*found;
+}
+
+void RecordingLines::allow_roles(std::initializer_list<std::string_view> roles) {
+  for (const NamedColumn& each : columns_) {
+    if (std::ranges::contains(roles, each.role)) continue;
+    problems_.add(ErrorCode::unknown_name, {at_.source},
+                  formatted("the name of the file gives a column for {}; expected {}",
+                            in_quotes(each.role), one_of(std::span(roles))));
+  }
+}
+
+std::string RecordingLines::advice_to_name(const std::string& words) const {
+  return formatted("name the file as {}, with one of the units s, ms, us and ns",
+                   in_quotes(name_ + "#" + words));
+}
+
+std::optional<Value> RecordingLines::json() {
+  Problems found;
+  std::optional<Value> v = parse_limited_json(line_, "", found);
+  for (const Problem& each : found.sorted())
+    problems_.add(each.code, {at_.source, at_.line, each.at.column}, each.sentence);
+  if (v) place_on_line(*v, at_);
+  return v;
+}
+
+bool RecordingLines::read_rows(std::span<const std::vector<std::string_view>> columns,
+                               const std::function<void(std::span<const Value>)>& take) {
+  Table table(*this);
+  std::vector<std::size_t> places;
+  for (const std::vector<std::string_view>& names : columns) {
+    const std::optional<Column> found = table.find(names);
+    if (!found) return false;
+    places.push_back(found->index);
+  }
+  for (std::size_t i = 0; i < table.headings().size(); ++i) {
+    if (!std::ranges::contains(places, i)) skip_column(table.headings()[i]);
+  }
+  const std::size_t errors = problems_.count();
+  while (problems_.count() == errors && table.next()) {
+    std::vector<Value> cells;
+    for (const std::size_t place : places) {
+      std::string text = table.number(place);
+      const bool is_whole = !text.empty() && text.find_first_not_of("0123456789") == text.npos;
+      cells.push_back({.kind = is_whole ? Value::Kind::number : Value::Kind::string,
+                       .text = std::move(text),
+                       .at = table.at(place)});
+    }
+    take(cells);
+  }
+  return true;
+}
+
+void RecordingLines::skip_column(std::string_view name) {
+  if (notes_.size() < max_notes)
+    note("column_ignored", "the column " + in_quotes(name) + " of ", " has no effect");
+}
+
+void RecordingLines::note(NoteCode code, const std::string& before, const std::string& after) {
+  const Note added(code, before + in_quotes(name_) + after);
+  if (!std::ranges::contains(notes_, added)) notes_.push_back(added);
+}
+
+}  // namespace ballast

@@ -1,0 +1,70 @@
+// The lines of a file of measurements, and the columns that the user has named for it.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/base/note.h"
+#include "sim/protocol/job_model.h"
+#include "sim/scenario/read_file.h"
+
+namespace ballast {
+
+// The name of a file may end in "#ROLE=COLUMN:UNIT,...", as in "load.csv#at=time,service=took:us".
+// This returns the name without that ending.
+std::string file_without_columns(const std::string& name);
+
+struct NamedColumn {
+  std::string role;
+  std::string column;  // It is empty if the user gives only a unit.
+  std::string unit;
+};
+
+// Leaves out blank lines and comments. Call next() for the first line.
+class RecordingLines final : public RecordingFile {
+ public:
+  // So many fit into a result; see result_file_bytes.
+  static constexpr std::uint32_t max_lines = 20'000'000;
+
+  // `name` may name columns. If the file's text is given, errors quote its lines.
+  RecordingLines(const std::string& name, Problems& problems, std::vector<Note>& notes,
+                 std::optional<std::string_view> text = {});
+
+  std::string_view line() const override { return line_; }
+  Position at() const override { return at_; }
+  bool next() override;
+  // Also stops at blank lines and at those that begin with #.
+  bool next_of_any_kind();
+  std::optional<Value> json() override;
+  Problems& problems() override { return problems_; }
+  void skip_column(std::string_view name) override;
+  bool read_rows(std::span<const std::vector<std::string_view>> columns,
+                 const std::function<void(std::span<const Value>)>& take) override;
+
+  // Returns null if the user has not named the column of this role.
+  const NamedColumn* named(std::string_view role) const;
+  // Reports a named role that is not among these.
+  void allow_roles(std::initializer_list<std::string_view> roles);
+  bool has_named_columns() const { return !columns_.empty(); }
+  // Returns the advice to append `words`, such as "service=took:ms", to the name of the file.
+  std::string advice_to_name(const std::string& words) const;
+
+  // Why the file could not be read to its end, or empty.
+  const std::string& why() const { return reader_.why(); }
+  // Adds the note `before`, the file's name, `after`, unless it is there.
+  void note(NoteCode code, const std::string& before, const std::string& after);
+
+ private:
+  std::string path_;
+  LineReader reader_;
+  std::string name_;
+  std::vector<NamedColumn> columns_;
+  Problems& problems_;
+  std::vector<Note>& notes_;
+  std::string_view line_;
+  Position at_;
+};
+
+}  // namespace ballast

@@ -1,0 +1,222 @@
+#include "sim/scenario/request_table.h"
+
+#include <algorithm>
+
+#include "sim/base/measured.h"
+#include "sim/base/text.h"
+#include "sim/scenario/table.h"
+
+namespace ballast {
+namespace {
+
+// All names of columns are plain headings; see table.h.
+struct RequestFormat {
+  std::string_view marks = {};  // A table with all of these columns has the format.
+  std::string_view at = "at";
+  bool is_at_end = false;  // The time is that of the answer.
+  std::string_view service = "service";
+  std::string_view unit = {};
+  std::string_view uri = {};
+  std::string_view method = {};
+  std::string_view client = {};
+  std::string_view server = "server";
+  // Only the rows in which this column has this value are requests.
+  std::string_view kind = {};
+  std::string_view kind_of_requests = {};
+};
+
+constexpr RequestFormat request_formats[] = {
+    // JMeter's CSV. Its default properties set sampleresult.timestamp.start.
+    {.marks = "timestamp elapsed label",
+     .at = "timestamp",
+     .service = "elapsed",
+     .unit = "ms",
+     .uri = "label"},
+    // k6 run --out csv
+    {.marks = "metric_name timestamp metric_value",
+     .at = "timestamp",
+     .is_at_end = true,
+     .service = "metric_value",
+     .unit = "ms",
+     .uri = "name",
+     .method = "method",
+     .kind = "metric_name",
+     .kind_of_requests = "http_req_duration"},
+    // k6 run --out json
+    {.marks = "metric type data_time data_value",
+     .at = "data_time",
+     .is_at_end = true,
+     .service = "data_value",
+     .unit = "ms",
+     .uri = "data_tags_name",
+     .method = "data_tags_method",
+     .kind = "metric",
+     .kind_of_requests = "http_req_duration"},
+    // vegeta encode
+    {.marks = "seq code timestamp latency",
+     .at = "timestamp",
+     .service = "latency",
+     .unit = "ns",
+     .uri = "url",
+     .method = "method"},
+    // Caddy, with the default duration_format.
+    {.marks = "ts msg request_uri duration",
+     .at = "ts",
+     .is_at_end = true,
+     .service = "duration",
+     .unit = "s",
+     .uri = "request_uri",
+     .method = "request_method",
+     .client = "request_remote_ip",
+     .kind = "msg",
+     .kind_of_requests = "handled request"},
+    // Traefik, with format json.
+    {.marks = "startutc duration downstreamstatus",
+     .at = "startutc",
+     .service = "originduration",
+     .unit = "ns",
+     .uri = "requestpath",
+     .method = "requestmethod",
+     .client = "clienthost",
+     .server = "serviceaddr"}};
+
+constexpr RequestFormat own_format;
+
+// vegeta's CSV has no headings.
+constexpr std::string_view headings_of_vegeta =
+    "timestamp,code,latency,bytes_out,bytes_in,error,body,attack,seq,method,url,headers";
+
+bool is_row_of_vegeta(std::string_view line) {
+  constexpr std::size_t digits_of_nanoseconds = 19;
+  return line.find_first_not_of("0123456789") == digits_of_nanoseconds &&
+         std::ranges::count(line, ',') >= std::ranges::count(headings_of_vegeta, ',');
+}
+
+const RequestFormat* format_of(const Table& table) {
+  for (const RequestFormat& format : request_formats) {
+    std::string_view marks = format.marks;
+    bool has_all = true;
+    while (has_all && !marks.empty()) has_all = table.find(take_until(marks, ' ')).has_value();
+    if (has_all) return &format;
+  }
+  return nullptr;
+}
+
+// Load tools log whole URLs.
+std::string_view without_host(std::string_view uri) {
+  const std::size_t scheme = uri.starts_with('/') ? uri.npos : uri.find("://");
+  return scheme == uri.npos ? uri : uri.substr(std::min(uri.find('/', scheme + 3), uri.size()));
+}
+
+class RequestTable {
+ public:
+  RequestTable(RecordingLines& file, Table& table, const RequestFormat& format)
+      : file_(file),
+        table_(table),
+        format_(format),
+        at_(column("at", format.at)),
+        service_(column("service", format.service)),
+        key_(column("key", "key")),
+        server_(column("server", format.server)),
+        uri_(column({}, format.uri)),
+        method_(column({}, format.method)),
+        client_(column({}, format.client)),
+        kind_(column({}, format.kind)) {
+    if (service_ && service_->unit.empty() && !is_named("service")) service_->unit = format.unit;
+  }
+
+  bool has_any_column() const { return at_ || service_ || key_ || server_; }
+
+  bool check_columns(std::initializer_list<std::string_view> needed) {
+    const std::size_t errors = file_.problems().count();
+    for (const auto& [role, found] : {std::pair<std::string_view, bool>{"at", at_.has_value()},
+                                      {"service", service_.has_value()},
+                                      {"key", key_.has_value()},
+                                      {"server", server_.has_value()}}) {
+      if (found || !(is_named(role) || std::ranges::contains(needed, role))) continue;
+      file_.problems().add(
+          ErrorCode::missing_key, file_.at(),
+          is_named(role)
+              ? "no column is called " + in_quotes(file_.named(role)->column)
+              : formatted("no column is called \"{}\" or \"{}_ns\"; to use another, {}", role, role,
+                          file_.advice_to_name(formatted("{}=COLUMN:ms", role))));
+    }
+    return file_.problems().count() == errors;
+  }
+
+  void read_rows(const RequestSink& sink) {
+    const auto is_at = [](const std::optional<Column>& column, std::size_t index) {
+      return column && column->index == index;
+    };
+    for (std::size_t i = 0; i < table_.headings().size() && &format_ == &own_format; ++i) {
+      if (!is_at(at_, i) && !is_at(service_, i) && !is_at(key_, i) && !is_at(server_, i))
+        file_.skip_column(table_.headings()[i]);
+    }
+    if (!is_at(at_, 0) && !is_at(service_, 0)) table_.allow_hash_in_first_column();
+    while (table_.next()) {
+      if (cell(kind_) != format_.kind_of_requests) continue;
+      sink(request(), key_ || !uri_ ? std::optional(cell(key_)) : std::nullopt);
+    }
+  }
+
+ private:
+  bool is_named(std::string_view role) const {
+    return file_.named(role) != nullptr && !file_.named(role)->column.empty();
+  }
+  std::optional<Column> column(std::string_view role, std::string_view name) {
+    const bool is_own = &format_ == &own_format;
+    const bool may_come = is_own ? role != "at" && table_.find("at") : role != "key";
+    return table_.column_for(role, {&name, 1}, may_come);
+  }
+  std::string_view cell(const std::optional<Column>& column) const {
+    return column ? table_.cell(column->index) : std::string_view();
+  }
+
+  LoggedRequest request() {
+    LoggedRequest each;
+    if (at_) read_time(each);
+    if (!cell(service_).empty()) each.response = table_.duration(*service_, "service");
+    if (format_.is_at_end && !is_named("at"))
+      each.arrival = each.forwarded = Duration{} - each.response.value_or(Duration{});
+    each.server = cell(server_);
+    each.method = cell(method_);
+    each.client = cell(client_);
+    each.uri = without_host(cell(uri_));
+    return each;
+  }
+
+  void read_time(LoggedRequest& each) {
+    if (const auto stamp = parse_time_stamp(table_.number(at_->index), at_->unit)) {
+      each.stamp = stamp->time;
+      each.has_fraction = stamp->has_fraction;
+      return;
+    }
+    table_.wrong(at_->index,
+                 "a duration such as \"250ms\", a number since 1970, or a time such as "
+                 "2025-01-31T12:00:00.250Z; for other numbers, " +
+                     file_.advice_to_name(formatted("at={}:s", table_.headings()[at_->index])));
+  }
+
+  RecordingLines& file_;
+  Table& table_;
+  const RequestFormat& format_;
+  std::optional<Column> at_, service_, key_, server_, uri_, method_, client_, kind_;
+};
+
+}  // namespace
+
+bool read_request_table(RecordingLines& file, LogParser& parser,
+                        std::initializer_list<std::string_view> needed, const RequestSink& sink) {
+  Table table(file, is_row_of_vegeta(file.line()) ? headings_of_vegeta : "");
+  const RequestFormat* const format = format_of(table);
+  const bool may_be_log = format == nullptr && !file.has_named_columns() && !table.find("at");
+  if (may_be_log && parser.read(file.line())) return false;
+  RequestTable requests(file, table, format != nullptr ? *format : own_format);
+  // Any line of a log in JSON may have a member such as "server".
+  if (!requests.has_any_column() || (may_be_log && table.is_json() && !table.find("service")))
+    return false;
+  if (requests.check_columns(needed)) requests.read_rows(sink);
+  return true;
+}
+
+}  // namespace ballast

@@ -1,0 +1,199 @@
+#include "sim/scenario/table.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/base/csv.h"
+#include "sim/base/measured.h"
+#include "sim/base/text.h"
+#include "sim/scenario/json.h"
+
+namespace ballast {
+namespace {
+
+constexpr std::size_t max_columns = 10'000;
+constexpr std::size_t max_lines_of_row = 100;
+constexpr std::size_t whole_row = ~std::size_t{0};
+
+char separator_of(std::string_view line) {
+  std::vector<std::string_view> cells;
+  return std::ranges::max({',', ';', '\t'}, {}, [&](char separator) {
+    split_cells(line, separator, cells);
+    return cells.size();
+  });
+}
+
+bool is_blank(const std::vector<std::string_view>& cells) {
+  return std::ranges::all_of(cells, &std::string_view::empty);
+}
+
+}  // namespace
+
+std::string plain_heading(std::string_view heading) {
+  std::string plain;
+  for (const char c : lower(heading)) {
+    const bool is_letter = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || (c & 0x80) != 0;
+    if (is_letter || (!plain.empty() && plain.back() != '_')) plain += is_letter ? c : '_';
+  }
+  if (plain.ends_with('_')) plain.pop_back();
+  return plain;
+}
+
+Table::Table(RecordingLines& file, std::string_view headings) : file_(file) {
+  Problems ignored;
+  if (file.line().starts_with('{')) object_ = parse_limited_json(file.line(), "", ignored);
+  is_json_ = object_.has_value();
+  is_at_first_row_ = is_json_ || !headings.empty();
+  if (is_json_) {
+    add_members(*object_, "");
+    return;
+  }
+  if (headings.empty()) separator_ = separator_of(file.line());
+  split_cells(headings.empty() ? file.line() : headings, separator_, cells_);
+  while (!cells_.empty() && cells_.back().empty()) cells_.pop_back();
+  cells_.resize(std::min(cells_.size(), max_columns));
+  for (const std::string_view each : cells_) {
+    headings_.emplace_back(each);
+    plain_headings_.push_back(plain_heading(each));
+  }
+}
+
+bool Table::is_title() const { return !is_json_ && headings_.size() < 2; }
+
+std::optional<Column> Table::find(std::span<const std::string_view> names) const {
+  for (const std::string_view name : names) {
+    for (std::size_t i = 0; i < plain_headings_.size() && !name.empty(); ++i) {
+      const std::string_view heading = plain_headings_[i];
+      if (heading == name) return Column{i, unit_named(heading.substr(heading.rfind('_') + 1))};
+      if (!heading.starts_with(name) || heading[name.size()] != '_') continue;
+      if (const auto unit = unit_named(heading.substr(name.size() + 1)); !unit.empty())
+        return Column{i, unit};
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<Column> Table::column_for(std::string_view role,
+                                        std::span<const std::string_view> names, bool may_come) {
+  const NamedColumn* const named = file_.named(role);
+  const std::string own = named == nullptr ? "" : plain_heading(named->column);
+  std::optional<Column> found = own.empty() ? find(names) : find(own);
+  if (!found && is_json_ && may_come && own.empty() && !names.empty() && !names[0].empty()) {
+    found = Column{headings_.size()};
+    headings_.emplace_back(names[0]);
+    plain_headings_.emplace_back(names[0]);
+  }
+  if (found && named != nullptr && !named->unit.empty()) found->unit = named->unit;
+  if (found && std::ranges::count(plain_headings_, plain_headings_[found->index]) > 1) {
+    file_.problems().add(ErrorCode::duplicate, at(found->index),
+                         "the column " + in_quotes(headings_[found->index]) + " appears twice");
+  }
+  return found;
+}
+
+// Only the first row, which has no cells yet, brings new columns.
+void Table::add_members(const Value& object, const std::string& prefix) {
+  for (const Value& member : object.children) {
+    const std::string name = prefix + member.key;
+    if (member.is(Value::Kind::object)) {
+      add_members(member, name + ".");
+    } else if (cells_.empty() && headings_.size() < max_columns) {
+      headings_.push_back(name);
+      plain_headings_.push_back(plain_heading(name));
+    } else {
+      auto found = std::ranges::find(headings_, name) - headings_.begin();
+      if (found == std::ssize(headings_))
+        found = std::ranges::find(plain_headings_, plain_heading(name)) - plain_headings_.begin();
+      if (found < std::ssize(cells_)) cells_[static_cast<std::size_t>(found)] = member.text;
+    }
+  }
+}
+
+bool Table::read_object() {
+  cells_.assign(std::max<std::size_t>(headings_.size(), 1), {});
+  if (file_.line().starts_with('#')) return false;
+  Problems ignored;
+  object_ = parse_limited_json(file_.line(), "", ignored);
+  if (object_ && object_->is(Value::Kind::object)) {
+    add_members(*object_, "");
+  } else if (reported_.emplace(whole_row, "").second) {
+    file_.problems().add(ErrorCode::syntax, file_.at(),
+                         "the line is no JSON object, unlike those before it");
+  }
+  return !is_blank(cells_);
+}
+
+bool Table::read_cells() {
+  const Position first_line = file_.at();
+  bool is_closed = split_cells(file_.line(), separator_, cells_);
+  const bool has_hash = file_.line().substr(file_.line().find_first_not_of(" \t")).starts_with('#');
+  if (has_hash && !(allows_hash_ && is_closed && cells_.size() >= headings_.size())) return false;
+  if (!is_closed) joined_lines_ = file_.line();
+  for (std::size_t lines = 1; !is_closed && lines < max_lines_of_row && file_.next_of_any_kind();
+       ++lines)
+    is_closed = split_cells(joined_lines_.append("\n").append(file_.line()), separator_, cells_);
+  if (is_blank(cells_)) return false;
+  while (cells_.size() > headings_.size() && cells_.back().empty()) cells_.pop_back();
+  if (is_closed && cells_.size() == headings_.size()) return true;
+  if (reported_.emplace(whole_row, "").second) {
+    file_.problems().add(ErrorCode::syntax, first_line,
+                         !is_closed ? "a quote is not closed"
+                                    : formatted("the line has {} fields, the header {}",
+                                                cells_.size(), headings_.size()));
+  }
+  return false;
+}
+
+bool Table::next() {
+  while (std::exchange(is_at_first_row_, false) || file_.next_of_any_kind()) {
+    if (file_.line().find_first_not_of(" \t") == std::string_view::npos) continue;
+    if (is_json_ ? read_object() : read_cells()) return true;
+  }
+  return false;
+}
+
+std::string Table::number(std::size_t index) const {
+  std::string text(cells_[index]);
+  const std::size_t comma = text.find(',');
+  if (comma == text.npos || text.contains('.')) return text;
+  const std::size_t decimals =
+      std::min(text.find_first_not_of("0123456789", comma + 1), text.size()) - comma - 1;
+  const bool may_group = separator_ != ';' && comma <= 3 && text[0] != '0' && decimals == 3;
+  if (!may_group) text[comma] = '.';
+  return text;
+}
+
+std::optional<Duration> Table::duration(const Column& column, std::string_view role) {
+  const std::string text = number(column.index);
+  const std::optional<Duration> time = parse_measured(text, column.unit);
+  if (time) return time;
+  if (column.unit.empty() && parse_measured(text, "ns")) {
+    wrong(column.index,
+          "a unit: add it to the values or to the heading, or " +
+              file_.advice_to_name(formatted("{}={}:ms", role, headings_[column.index])));
+  } else {
+    wrong(column.index, column.unit.empty() ? "a duration such as \"250ms\""
+                                            : formatted("a number of {}, or a duration such as "
+                                                        "\"250ms\"",
+                                                        column.unit));
+  }
+  return std::nullopt;
+}
+
+// The column is rough, because it does not count the blanks and quotes around cells.
+Position Table::at(std::size_t index) const {
+  Position place = file_.at();
+  for (std::size_t i = 0; i < index && !is_json_; ++i)
+    place.column += static_cast<std::uint32_t>(cells_[i].size()) + 1;
+  return place;
+}
+
+void Table::wrong(std::size_t index, std::string_view expected) {
+  if (!reported_.emplace(index, expected).second) return;
+  constexpr std::size_t longest_quote = 60;
+  file_.problems().add(ErrorCode::wrong_value, at(index),
+                       formatted("{} is {}; expected {}", in_quotes(headings_[index]),
+                                 in_quotes(cells_[index].substr(0, longest_quote)), expected));
+}
+
+}  // namespace ballast

@@ -1,0 +1,75 @@
+// Reads a table with named columns from CSV, TSV or JSON Lines, as people and their tools save it.
+#pragma once
+
+#include <initializer_list>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/scenario/recording_lines.h"
+
+namespace ballast {
+
+struct Column {
+  std::size_t index = 0;
+  std::string_view unit = {};  // Bare numbers have this unit of time, if it is known.
+};
+
+// Returns a heading in lower case, with "_" for blanks and punctuation: "RTT (ms)" gives "rtt_ms".
+std::string plain_heading(std::string_view heading);
+
+class Table {
+ public:
+  // Takes the present line for the headings. The most frequent of comma, semicolon and tab in it
+  // separates the cells. A JSON object is also the first row, and {"a": {"b": 1}} has the column
+  // a_b. Given `headings`, the line is the first row of a CSV file that has none.
+  explicit Table(RecordingLines& file, std::string_view headings = {});
+
+  bool is_json() const { return is_json_; }
+  const std::vector<std::string>& headings() const { return headings_; }
+  // Whether the line may be a title above the headings, because it has only its first cell.
+  bool is_title() const;
+  // Finds the first of these plain headings, perhaps followed by a unit.
+  std::optional<Column> find(std::span<const std::string_view> names) const;
+  std::optional<Column> find(std::string_view name) const { return find({&name, 1}); }
+  // Does the same, but the user's word for the role comes first. A later row of JSON may have a
+  // column that the first lacks, so `may_come` lets such a table have the first name.
+  std::optional<Column> column_for(std::string_view role, std::span<const std::string_view> names,
+                                   bool may_come = false);
+  // Lets a row begin with #, if it has all its cells. Call it if the first column has free text.
+  void allow_hash_in_first_column() { allows_hash_ = true; }
+
+  // Moves to the next row that has anything in it. Reports rows with too few or too many cells.
+  bool next();
+  std::string_view cell(std::size_t index) const { return cells_[index]; }
+  // Returns the cell with a point in place of a decimal comma. Where commas may group thousands, as
+  // in "1,250" of a file without semicolons, they stay, so that the number is refused.
+  std::string number(std::size_t index) const;
+  // Reports a cell that is no duration, and one whose unit is unknown.
+  std::optional<Duration> duration(const Column& column, std::string_view role);
+  Position at(std::size_t index) const;
+  // Reports the present cell, unless its column has had this mistake before.
+  void wrong(std::size_t index, std::string_view expected);
+
+ private:
+  bool read_cells();
+  bool read_object();
+  void add_members(const Value& object, const std::string& prefix);
+
+  RecordingLines& file_;
+  bool is_json_ = false;
+  char separator_ = ',';
+  bool allows_hash_ = false;
+  bool is_at_first_row_ = false;
+  std::vector<std::string> headings_;
+  std::vector<std::string> plain_headings_;
+  std::vector<std::string_view> cells_;
+  std::string joined_lines_;     // A quoted cell may hold line breaks.
+  std::optional<Value> object_;  // This holds the cells of a row of JSON.
+  std::set<std::pair<std::size_t, std::string>> reported_;
+};
+
+}  // namespace ballast
