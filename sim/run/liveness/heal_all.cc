@@ -70,7 +70,8 @@ class HealAllLiveness final : public RunCheck, public RunListener {
     const std::uint64_t baseline = answered_without_faults(run_, from, to);
     if (baseline == 0) {
       return doubt(
-          scenario.workload->is_finite() ? ClaimState::starved : ClaimState::undecided,
+          scenario.workload && scenario.workload->is_finite() ? ClaimState::starved
+                                                              : ClaimState::undecided,
           {"baseline_answers_nothing",
            formatted("without its faults the run answers nothing from {} to {}", from, to)});
     }
