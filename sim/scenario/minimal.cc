@@ -86,9 +86,9 @@ TypeInfo format_of(const Scenario& s) {
 CheckSpec checks_to_name(const Scenario& s) {
   CheckSpec check = s.check;
   if (check.selects_safety_checks()) return check;
-  check.safety.emplace();
   const std::optional<Linearizable> usual = usual_linearizable(s);
-  if (usual && !check.linearizable) check.except.emplace_back(Linearizable::name);
+  if (usual && !check.linearizable) return check;  // An `except` would say more than the list.
+  check.safety.emplace();
   if (to_json(check.linearizable) == to_json(usual)) check.linearizable.reset();
   return check;
 }

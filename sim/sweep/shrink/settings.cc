@@ -4,6 +4,7 @@
 
 #include "sim/run/round_trip.h"
 #include "sim/scenario/json.h"
+#include "sim/scenario/stores.h"
 #include "sim/sweep/shrink/passes.h"
 
 namespace ballast::shrinking {
@@ -36,7 +37,11 @@ void drop_checks(Search& search) {
         typename std::remove_cvref_t<decltype(search.scenario().check.*check)>::value_type;
     if (!(search.scenario().check.*check) || search.original().cause.property == Check::name)
       return;
-    search.try_change([check](Scenario& candidate) { (candidate.check.*check).reset(); });
+    search.try_change([check](Scenario& candidate) {
+      (candidate.check.*check).reset();
+      if (Check::name == Linearizable::name && usual_linearizable(candidate))
+        candidate.check.except.emplace_back(Check::name);
+    });
   };
   drop(&CheckSpec::liveness);
   drop(&CheckSpec::quorum_liveness);
@@ -53,6 +58,7 @@ void restore_default_checks(Search& search, const Scenario& original) {
       !original.check.linearizable)
     return;
   candidate.check.linearizable = original.check.linearizable;
+  std::erase(candidate.check.except, Linearizable::name);
   Evaluation result = search.evaluate(std::move(candidate));
   if (result.has_same_cause()) search.adopt(std::move(result.run));
 }
