@@ -323,11 +323,11 @@ class Parser {
     const std::string digits = digits_of_token();
     const bool is_hexadecimal = digits.starts_with("0x");
     const char* const end = digits.data() + digits.size();
-    double value = 0;
+    Number value = 0;
     const auto read =
         std::from_chars(digits.data() + (is_hexadecimal ? 2 : 0), end, value,
                         is_hexadecimal ? std::chars_format::hex : std::chars_format::general);
-    return read.ec == std::errc{} && read.ptr == end ? std::optional<Number>(value) : std::nullopt;
+    return read.ec == std::errc{} && read.ptr == end ? std::optional(value) : std::nullopt;
   }
 
   Expression primary() {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <chrono>
 #include <string>
 #include <utility>
 
@@ -56,25 +55,41 @@ class Scanner {
   std::string_view rest_;
 };
 
-std::chrono::year_month_day take_date(Scanner& text) {
+struct Date {
+  int year = 0;
+  int month = 0;
+  int day = 0;
+
+  // Years begin in March here, so that a leap day is the last day of its year.
+  std::int64_t days_since_1970() const {
+    const int years = month <= 2 ? year - 1 : year;
+    return years * 365 + years / 4 - years / 100 + years / 400 +
+           (153 * ((month + 9) % 12) + 2) / 5 + day - 719'469;
+  }
+  bool exists() const {
+    const Date next_month{year + month / 12, month % 12 + 1, 1};
+    return month >= 1 && day >= 1 && days_since_1970() < next_month.days_since_1970();
+  }
+};
+
+Date take_date(Scanner& text) {
   constexpr std::string_view months = "Jan/Feb/Mar/Apr/May/Jun/Jul/Aug/Sep/Oct/Nov/Dec/";
   constexpr int last_year = 2200;
   if (text.rest().size() > 2 && text.rest()[2] == '/') {
     const int day = text.number(2, 31, "/");
     const std::size_t place = months.find(text.take(4));
-    const int month = place % 4 == 0 ? static_cast<int>(place / 4) + 1 : 0;
-    return std::chrono::year(text.number(4, last_year, ": ")) / month / day;
+    return {text.number(4, last_year, ": "), place % 4 == 0 ? static_cast<int>(place / 4) + 1 : 0,
+            day};
   }
-  const int year = text.number(4, last_year, "-/");
-  const int month = text.number(2, 12, "-/");
-  return std::chrono::year(year) / month / text.number(2, 31, "Tt ");
+  return {text.number(4, last_year, "-/"), text.number(2, 12, "-/"), text.number(2, 31, "Tt ")};
 }
 
 std::optional<TimeStamp> parse_date(std::string_view whole) {
+  constexpr int first_year = 1974;  // An earlier time would pass for a relative one.
   Scanner text(whole);
-  const std::chrono::year_month_day date = take_date(text);
-  if (!text.is_good || !date.ok() || date.year() < std::chrono::year(1974)) return std::nullopt;
-  std::int64_t minutes = std::chrono::sys_days(date).time_since_epoch().count() * 24 * 60;
+  const Date date = take_date(text);
+  if (!text.is_good || date.year < first_year || !date.exists()) return std::nullopt;
+  std::int64_t minutes = date.days_since_1970() * 24 * 60;
   minutes += std::int64_t{60} * text.number(text.rest().find(':') == 1 ? 1 : 2, 23, ":");
   minutes += text.number(2, 59, ":");
   const std::int64_t seconds = text.number(2, 60);
@@ -137,12 +152,17 @@ std::optional<Duration> parse_measured(std::string_view whole, std::string_view 
 std::optional<TimeStamp> parse_time_stamp(std::string_view text, std::string_view unit) {
   if (text.contains(':')) return parse_date(text);
   if (const std::optional<Duration> time = parse_measured(text, unit)) {
-    const bool is_whole_second = unit == "s" && text.find_first_not_of(decimal_digits) == text.npos;
-    return TimeStamp{*time, !is_whole_second || *time <= latest_relative_time};
+    if (*time <= latest_relative_time) return TimeStamp{*time};
+    // A spreadsheet rounds a long number to a form such as 1.73832E+12.
+    constexpr std::size_t digits_of_seconds = 10;
+    if (text.find_first_of("eE") <= digits_of_seconds) return std::nullopt;
+    return TimeStamp{*time, unit != "s" || text.find_first_not_of(decimal_digits) != text.npos};
   }
-  // Only one of the units leads to a time between 1973 and 2262.
+  // At most one of the units leads to a time between 2001 and 2065.
+  constexpr Duration earliest{1'000'000'000'000'000'000}, latest{3'000'000'000'000'000'000};
   for (const MeasuredUnit& each : measured_units) {
-    if (unit.empty() && parse_measured(text, each.name) > latest_relative_time)
+    const std::optional<Duration> time = parse_measured(text, each.name);
+    if (unit.empty() && time >= earliest && time <= latest)
       return parse_time_stamp(text, each.name);
   }
   return std::nullopt;

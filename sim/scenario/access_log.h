@@ -21,9 +21,8 @@ struct LoggedRequest {
   bool is_whole_request = false;     // `response` is the proxy's time, for want of the server's
   bool is_own_answer = false;        // the proxy asked no server
   bool is_error = false;             // the status is 5xx
-  // If the log has a duration whose unit is unknown, these name its field and that of the stamp.
+  // If the log has a duration whose unit is unknown, this names its field.
   std::string_view lacks_unit;
-  std::string_view name_of_stamp;
   std::string_view backend;
   std::string_view server;
   std::string_view method;
@@ -38,8 +37,10 @@ bool is_server_address(std::string_view text);
 class LogParser {
  public:
   virtual ~LogParser() = default;
-  // Returns nothing if the line is no request.
-  virtual std::optional<LoggedRequest> read(std::string_view /*line*/) { return {}; }
+  // Returns nothing if the line is no request. `unit` is that of durations that have none.
+  virtual std::optional<LoggedRequest> read(std::string_view /*line*/, std::string_view /*unit*/) {
+    return {};
+  }
 };
 
 // See Replay::formats. At most one factory is registered, at namespace scope.

@@ -286,7 +286,14 @@ class Embedder {
 
   RecordedFile requests(const Value& name, const Replay& options, std::string_view needed) {
     RecordedFile out;
+    const std::size_t errors = problems_.count();
     with_file(name, [&](RecordingLines& file) { out = read_requests(file, options, needed); });
+    // An empty list would be a second error for the same mistake.
+    if (problems_.count() > errors) {
+      ReplayedRequest stand_in;
+      stand_in.service = 1_ms;
+      out.requests = std::vector{stand_in};
+    }
     return out;
   }
 

@@ -26,6 +26,8 @@ LogParserFactory& log_parser() {
   return factory;
 }
 
+constexpr std::string_view roles[] = {"at", "service", "key", "server"};
+
 constexpr std::string_view log_format_advice =
     "; in nginx's log_format, append $request_time $upstream_response_time $upstream_addr $msec to "
     "the combined format";
@@ -72,7 +74,7 @@ class RequestReader {
 
   RecordedFile read_all(std::string_view needed) {
     const std::size_t errors = file_.problems().count();
-    file_.allow_roles({"at", "service", "key", "server"});
+    file_.allow_roles(roles);
     if (file_.problems().count() == errors) read_lines(needed);
     if (keys_.size() > Workload::max_keys) {
       refuse(ErrorCode::too_large, "more than " + with_commas(Workload::max_keys) +
@@ -113,16 +115,25 @@ class RequestReader {
                      each.method == "POST" || each.method == "PATCH" || each.method == "LOCK"});
   }
 
+  void add_logged(const LoggedRequest& each) {
+    ++lines_.good;
+    lines_.own += each.is_own_answer;
+    lines_.shed += each.is_own_answer && each.is_error;
+    if (!each.is_own_answer && is_chosen(each)) add(each, key_of(each));
+  }
+
   // Returns false unless the present line begins a table.
   bool read_table(std::string_view needed) {
     const auto sink = [&](const LoggedRequest& each, std::optional<std::string_view> key) {
-      add(each, key.value_or(key_of(each)));
-      is_measured_ |= !key;
+      key ? add(each, *key) : add_logged(each);
     };
-    if (!read_request_table(file_, *parser_, {needed, options_.workers ? "at" : ""}, sink))
-      return false;
-    if (is_measured_) account_for_service_times(needed);
-    return true;
+    const std::optional<TableOfRequests> table =
+        read_request_table(file_, *parser_, {needed, options_.workers ? "at" : ""}, sink);
+    if (table && table->skipped_lines > 0)
+      file_.note("log_lines_skipped", "skipped " + counted(table->skipped_lines, "line") + " of ",
+                 " as no requests");
+    if (table && lines_.good > 0) account_for_log(needed);
+    return table.has_value();
   }
 
   std::string_view key_of(const LoggedRequest& each) const {
@@ -168,31 +179,28 @@ class RequestReader {
   // A title, or other lines of a log, may come before a table.
   void read_lines(std::string_view needed) {
     constexpr std::size_t max_lines_before_table = 100;
-    std::size_t good = 0;
+    const NamedColumn* const service = file_.named("service");
+    const std::string unit = service == nullptr ? "" : service->unit;
+    const std::size_t& good = lines_.good;
     std::size_t bad = 0;
-    std::size_t own = 0;
-    std::size_t shed = 0;
     Position first_bad;
     do {
       if (good == 0 && bad < max_lines_before_table && read_table(needed)) return;
-      if (const std::optional<LoggedRequest> each = parser_->read(file_.line())) {
+      if (const std::optional<LoggedRequest> each = parser_->read(file_.line(), unit)) {
         if (!each->lacks_unit.empty() && !each->is_own_answer) return refuse_unit(*each);
-        ++good;
-        own += each->is_own_answer;
-        shed += each->is_own_answer && each->is_error;
-        if (!each->is_own_answer && is_chosen(*each)) add(*each, key_of(*each));
+        add_logged(*each);
       } else if (bad++ == 0) {
         first_bad = file_.at();
       }
     } while (file_.next());
-    if (good == 0 && file_.has_named_columns())
+    if (file_.has_named_columns())
       return refuse(ErrorCode::missing_key, "no line has the columns that the file's name gives");
     const std::string formats =
         "JSON, a standard format of HAProxy, nginx or Envoy, or one of the replay's formats";
     if (good == 0) {
       return file_.problems().add(
           ErrorCode::syntax, first_bad,
-          formatted("the first line names no known column; expected at, service, key or server, "
+          formatted("the first line names no known column; expected \"at\" or \"service\", "
                     "the results of JMeter, k6 or vegeta, or a log in {}{}. For other columns, {}",
                     formats, needs_absent_part("proxies"),
                     file_.advice_to_name("at=COLUMN,service=COLUMN:ms")));
@@ -204,6 +212,11 @@ class RequestReader {
     if (bad > 0)
       file_.note("log_lines_skipped", "skipped " + share + " of ",
                  " as no requests; the first is line " + std::to_string(first_bad.line));
+    account_for_log(needed);
+  }
+
+  void account_for_log(std::string_view needed) {
+    auto& [good, own, shed] = lines_;
     if (own == good)
       return refuse(ErrorCode::no_data, "the proxy has answered every request itself");
     if (!account_for_servers(good - own)) return;
@@ -230,9 +243,7 @@ class RequestReader {
     file_.problems().add(
         ErrorCode::wrong_value, file_.at(),
         formatted("{} has no unit, and the log is in no format that gives one; {}",
-                  in_quotes(each.lacks_unit),
-                  file_.advice_to_name(
-                      formatted("at={},service={}:ms", each.name_of_stamp, each.lacks_unit))));
+                  in_quotes(each.lacks_unit), file_.advice_to_name("service=:ms")));
   }
 
   void account_for_service_times(std::string_view needed) {
@@ -351,7 +362,10 @@ class RequestReader {
   TextNumbers logged_;  // the backends or addresses of a log, chosen or not
   bool has_backends_ = false;
   bool is_coarse_ = false;
-  bool is_measured_ = false;  // The table is that of a tool or a proxy.
+  // These count the requests of a log, those that the proxy has answered, and its errors.
+  struct {
+    std::size_t good = 0, own = 0, shed = 0;
+  } lines_;
 };
 
 }  // namespace

@@ -40,7 +40,8 @@ RecordingLines::RecordingLines(const std::string& name, Problems& problems,
     std::string_view column = take_until(rest, ',');
     const std::string_view role = take_until(column, '=');
     const std::size_t colon = column.rfind(':');
-    const std::string_view unit = colon == column.npos ? "" : unit_named(column.substr(colon + 1));
+    const std::string_view unit =
+        colon == column.npos ? "" : unit_named(lower(column.substr(colon + 1)));
     columns_.push_back({std::string(role),
                         std::string(unit.empty() ? column : column.substr(0, colon)),
                         std::string(unit)});
@@ -81,12 +82,16 @@ const NamedColumn* RecordingLines::named(std::string_view role) const {
   return found == columns_.end() ? nullptr : &*found;
 }
 
-void RecordingLines::allow_roles(std::initializer_list<std::string_view> roles) {
+bool RecordingLines::has_named_columns() const {
+  return !std::ranges::all_of(columns_, &std::string::empty, &NamedColumn::column);
+}
+
+void RecordingLines::allow_roles(std::span<const std::string_view> roles) {
   for (const NamedColumn& each : columns_) {
     if (std::ranges::contains(roles, each.role)) continue;
     problems_.add(ErrorCode::unknown_name, {at_.source},
                   formatted("the name of the file gives a column for {}; expected {}",
-                            in_quotes(each.role), one_of(std::span(roles))));
+                            in_quotes(each.role), one_of(roles)));
   }
 }
 

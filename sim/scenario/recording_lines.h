@@ -46,8 +46,9 @@ class RecordingLines final : public RecordingFile {
   // Returns null if the user has not named the column of this role.
   const NamedColumn* named(std::string_view role) const;
   // Reports a named role that is not among these.
-  void allow_roles(std::initializer_list<std::string_view> roles);
-  bool has_named_columns() const { return !columns_.empty(); }
+  void allow_roles(std::span<const std::string_view> roles);
+  // Whether the user has named a column, and not only a unit.
+  bool has_named_columns() const;
   // Returns the advice to append `words`, such as "service=took:ms", to the name of the file.
   std::string advice_to_name(const std::string& words) const;
 

@@ -20,6 +20,8 @@ struct RequestFormat {
   std::string_view method = {};
   std::string_view client = {};
   std::string_view server = "server";
+  bool is_of_proxy = false;  // A row without a server's time is then the proxy's own answer.
+  std::string_view status = {};
   // Only the rows in which this column has this value are requests.
   std::string_view kind = {};
   std::string_view kind_of_requests = {};
@@ -31,7 +33,8 @@ constexpr RequestFormat request_formats[] = {
      .at = "timestamp",
      .service = "elapsed",
      .unit = "ms",
-     .uri = "label"},
+     .uri = "label",
+     .status = "responsecode"},
     // k6 run --out csv
     {.marks = "metric_name timestamp metric_value",
      .at = "timestamp",
@@ -40,6 +43,7 @@ constexpr RequestFormat request_formats[] = {
      .unit = "ms",
      .uri = "name",
      .method = "method",
+     .status = "status",
      .kind = "metric_name",
      .kind_of_requests = "http_req_duration"},
     // k6 run --out json
@@ -50,6 +54,7 @@ constexpr RequestFormat request_formats[] = {
      .unit = "ms",
      .uri = "data_tags_name",
      .method = "data_tags_method",
+     .status = "data_tags_status",
      .kind = "metric",
      .kind_of_requests = "http_req_duration"},
     // vegeta encode
@@ -58,7 +63,8 @@ constexpr RequestFormat request_formats[] = {
      .service = "latency",
      .unit = "ns",
      .uri = "url",
-     .method = "method"},
+     .method = "method",
+     .status = "code"},
     // Caddy, with the default duration_format.
     {.marks = "ts msg request_uri duration",
      .at = "ts",
@@ -78,7 +84,9 @@ constexpr RequestFormat request_formats[] = {
      .uri = "requestpath",
      .method = "requestmethod",
      .client = "clienthost",
-     .server = "serviceaddr"}};
+     .server = "serviceaddr",
+     .is_of_proxy = true,
+     .status = "downstreamstatus"}};
 
 constexpr RequestFormat own_format;
 
@@ -121,11 +129,15 @@ class RequestTable {
         uri_(column({}, format.uri)),
         method_(column({}, format.method)),
         client_(column({}, format.client)),
+        status_(column({}, format.status)),
         kind_(column({}, format.kind)) {
     if (service_ && service_->unit.empty() && !is_named("service")) service_->unit = format.unit;
   }
 
-  bool has_any_column() const { return at_ || service_ || key_ || server_; }
+  // A title or a line of a log may have a cell such as "server", or in JSON a member "service".
+  bool is_table(std::initializer_list<std::string_view> needed) const {
+    return at_ || (service_ && (!table_.is_json() || std::ranges::contains(needed, "service")));
+  }
 
   bool check_columns(std::initializer_list<std::string_view> needed) {
     const std::size_t errors = file_.problems().count();
@@ -144,19 +156,30 @@ class RequestTable {
     return file_.problems().count() == errors;
   }
 
-  void read_rows(const RequestSink& sink) {
+  TableOfRequests read_rows(const RequestSink& sink) {
+    TableOfRequests result{.is_log = &format_ != &own_format};
+    if (result.is_log) table_.read_as_log();
     const auto is_at = [](const std::optional<Column>& column, std::size_t index) {
       return column && column->index == index;
     };
-    for (std::size_t i = 0; i < table_.headings().size() && &format_ == &own_format; ++i) {
+    for (std::size_t i = 0; i < table_.headings().size() && !result.is_log; ++i) {
       if (!is_at(at_, i) && !is_at(service_, i) && !is_at(key_, i) && !is_at(server_, i))
         file_.skip_column(table_.headings()[i]);
     }
-    if (!is_at(at_, 0) && !is_at(service_, 0)) table_.allow_hash_in_first_column();
+    if (is_at(key_, 0)) table_.allow_hash_in_first_column();
+    // JMeter's row for a transaction repeats its requests.
+    const std::optional<Column> message = table_.find("responsemessage");
     while (table_.next()) {
       if (cell(kind_) != format_.kind_of_requests) continue;
+      if (result.is_log &&
+          (cell(at_).empty() || cell(message).starts_with("Number of samples in transaction"))) {
+        ++result.skipped_lines;
+        continue;
+      }
       sink(request(), key_ || !uri_ ? std::optional(cell(key_)) : std::nullopt);
     }
+    result.skipped_lines += table_.skipped_lines();
+    return result;
   }
 
  private:
@@ -178,6 +201,10 @@ class RequestTable {
     if (!cell(service_).empty()) each.response = table_.duration(*service_, "service");
     if (format_.is_at_end && !is_named("at"))
       each.arrival = each.forwarded = Duration{} - each.response.value_or(Duration{});
+    // A load tool gives a request without an answer the status 0, and JMeter a text.
+    if (cell(status_) == "0" || cell(status_).starts_with("Non HTTP")) each.response.reset();
+    each.is_error = cell(status_).starts_with('5');
+    each.is_own_answer = format_.is_of_proxy && each.response <= Duration{};
     each.server = cell(server_);
     each.method = cell(method_);
     each.client = cell(client_);
@@ -200,23 +227,21 @@ class RequestTable {
   RecordingLines& file_;
   Table& table_;
   const RequestFormat& format_;
-  std::optional<Column> at_, service_, key_, server_, uri_, method_, client_, kind_;
+  std::optional<Column> at_, service_, key_, server_, uri_, method_, client_, status_, kind_;
 };
 
 }  // namespace
 
-bool read_request_table(RecordingLines& file, LogParser& parser,
-                        std::initializer_list<std::string_view> needed, const RequestSink& sink) {
+std::optional<TableOfRequests> read_request_table(RecordingLines& file, LogParser& parser,
+                                                  std::initializer_list<std::string_view> needed,
+                                                  const RequestSink& sink) {
   Table table(file, is_row_of_vegeta(file.line()) ? headings_of_vegeta : "");
   const RequestFormat* const format = format_of(table);
   const bool may_be_log = format == nullptr && !file.has_named_columns() && !table.find("at");
-  if (may_be_log && parser.read(file.line())) return false;
+  if (may_be_log && parser.read(file.line(), {})) return std::nullopt;
   RequestTable requests(file, table, format != nullptr ? *format : own_format);
-  // Any line of a log in JSON may have a member such as "server".
-  if (!requests.has_any_column() || (may_be_log && table.is_json() && !table.find("service")))
-    return false;
-  if (requests.check_columns(needed)) requests.read_rows(sink);
-  return true;
+  if (!requests.is_table(needed)) return std::nullopt;
+  return requests.check_columns(needed) ? requests.read_rows(sink) : TableOfRequests{};
 }
 
 }  // namespace ballast

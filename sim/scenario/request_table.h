@@ -11,11 +11,17 @@ namespace ballast {
 // Takes a request, and its key if the table has a column for that.
 using RequestSink = std::function<void(const LoggedRequest&, std::optional<std::string_view> key)>;
 
-// If the present line begins such a table, this reads the rest of the file and returns true. The
-// table must have the roles `needed`, which are "at" or "service". A file without them is no
-// recording and may be private, so errors do not quote it. A line that `parser` can read begins a
-// table only if a product's format or the user says so.
-bool read_request_table(RecordingLines& file, LogParser& parser,
-                        std::initializer_list<std::string_view> needed, const RequestSink& sink);
+struct TableOfRequests {
+  bool is_log = false;  // The table has the format of a product.
+  std::size_t skipped_lines = 0;
+};
+
+// If the present line begins such a table, this reads the rest of the file. The table must have the
+// roles `needed`, which are "at" or "service". A file without them is no recording and may be
+// private, so errors do not quote it. A line that `parser` can read begins a table only if a
+// product's format or the user says so.
+std::optional<TableOfRequests> read_request_table(RecordingLines& file, LogParser& parser,
+                                                  std::initializer_list<std::string_view> needed,
+                                                  const RequestSink& sink);
 
 }  // namespace ballast

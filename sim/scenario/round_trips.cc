@@ -1,6 +1,7 @@
 #include "sim/scenario/round_trips.h"
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include "sim/base/embedded.h"
@@ -44,10 +45,14 @@ RoundTrips read_pings(RecordingLines& file, Table& table, const Column& from, co
     return {};
   }
   std::map<std::pair<std::string, std::string>, std::vector<Duration>> pings;
+  std::map<std::string, std::string> spellings;  // The first of each name counts.
+  const auto name_in = [&](const Column& column) {
+    const std::string_view name = table.cell(column.index);
+    return spellings.try_emplace(lower(name), name).first->second;
+  };
   while (table.next()) {
     if (const std::optional<Duration> ping = round_trip_in(table, *time))
-      pings[{std::string(table.cell(from.index)), std::string(table.cell(to.index))}].push_back(
-          *ping);
+      pings[{name_in(from), name_in(to)}].push_back(*ping);
   }
   RoundTrips matrix;
   std::set<std::string> places;
@@ -71,12 +76,28 @@ void add_name(const std::string& name, Position at, std::set<std::string>& known
   }
 }
 
-// The first heading may give the unit, as in "RTT (us)".
+// The first heading may give the unit after a word for a time, as "RTT (us)" does, and "US" not.
+std::string_view unit_of_corner(const std::string& heading) {
+  constexpr std::string_view words_for_time[] = {"rtt", "latency", "ping", "trip", "trips", "time"};
+  const std::string corner = plain_heading(heading);
+  bool is_of_time = false;
+  for (std::string_view rest = corner; !rest.empty();) {
+    const std::string_view word = take_until(rest, '_');
+    if (is_of_time && !unit_named(word).empty()) return unit_named(word);
+    is_of_time |= std::ranges::contains(words_for_time, word);
+  }
+  return {};
+}
+
 RoundTrips read_matrix(RecordingLines& file, Table& table) {
+  if (file.has_named_columns()) {
+    file.problems().add(ErrorCode::missing_key, file.at(),
+                        "the file lacks the columns that its name gives; for a matrix, " +
+                            file.advice_to_name("rtt=:ms"));
+  }
   const std::vector<std::string>& headings = table.headings();
-  const std::string corner = plain_heading(headings.front());
-  std::string_view unit = unit_named(std::string_view(corner).substr(corner.rfind('_') + 1));
-  if (const NamedColumn* named = file.named("rtt")) unit = named->unit;
+  const NamedColumn* const named = file.named("rtt");
+  const std::string_view unit = named != nullptr ? named->unit : unit_of_corner(headings.front());
   RoundTrips matrix;
   std::set<std::string> receivers, senders;
   std::map<std::string, std::string> spellings;
@@ -133,7 +154,7 @@ std::optional<RoundTrips> read_round_trips(std::string_view text, const std::str
                                            Problems& problems, std::vector<Note>& notes) {
   const std::size_t problems_before = problems.count();
   RecordingLines file(name, problems, notes, text);
-  file.allow_roles({"from", "to", "rtt"});
+  file.allow_roles(std::array<std::string_view, 3>{"from", "to", "rtt"});
   RoundTrips matrix = read_either_form(file);
   if (matrix.places.empty() && problems.count() == problems_before) {
     problems.add(ErrorCode::syntax, file.at(),

@@ -52,10 +52,13 @@ Table::Table(RecordingLines& file, std::string_view headings) : file_(file) {
   split_cells(headings.empty() ? file.line() : headings, separator_, cells_);
   while (!cells_.empty() && cells_.back().empty()) cells_.pop_back();
   cells_.resize(std::min(cells_.size(), max_columns));
-  for (const std::string_view each : cells_) {
-    headings_.emplace_back(each);
-    plain_headings_.push_back(plain_heading(each));
-  }
+  for (const std::string_view each : cells_) add_heading(std::string(each));
+}
+
+void Table::add_heading(std::string heading) {
+  places_[heading] = headings_.size();
+  places_.try_emplace(plain_headings_.emplace_back(plain_heading(heading)), headings_.size());
+  headings_.push_back(std::move(heading));
 }
 
 bool Table::is_title() const { return !is_json_ && headings_.size() < 2; }
@@ -80,8 +83,7 @@ std::optional<Column> Table::column_for(std::string_view role,
   std::optional<Column> found = own.empty() ? find(names) : find(own);
   if (!found && is_json_ && may_come && own.empty() && !names.empty() && !names[0].empty()) {
     found = Column{headings_.size()};
-    headings_.emplace_back(names[0]);
-    plain_headings_.emplace_back(names[0]);
+    add_heading(std::string(names[0]));
   }
   if (found && named != nullptr && !named->unit.empty()) found->unit = named->unit;
   if (found && std::ranges::count(plain_headings_, plain_headings_[found->index]) > 1) {
@@ -98,13 +100,15 @@ void Table::add_members(const Value& object, const std::string& prefix) {
     if (member.is(Value::Kind::object)) {
       add_members(member, name + ".");
     } else if (cells_.empty() && headings_.size() < max_columns) {
-      headings_.push_back(name);
-      plain_headings_.push_back(plain_heading(name));
+      add_heading(name);
     } else {
-      auto found = std::ranges::find(headings_, name) - headings_.begin();
-      if (found == std::ssize(headings_))
-        found = std::ranges::find(plain_headings_, plain_heading(name)) - plain_headings_.begin();
-      if (found < std::ssize(cells_)) cells_[static_cast<std::size_t>(found)] = member.text;
+      auto found = places_.find(name);
+      if (found == places_.end()) found = places_.find(plain_heading(name));
+      if (found != places_.end() && found->second < cells_.size()) {
+        cells_[found->second] = member.text;
+      } else if (!is_log_) {
+        file_.skip_column(name);
+      }
     }
   }
 }
@@ -116,22 +120,40 @@ bool Table::read_object() {
   object_ = parse_limited_json(file_.line(), "", ignored);
   if (object_ && object_->is(Value::Kind::object)) {
     add_members(*object_, "");
+    return !object_->children.empty();
+  }
+  if (is_log_) {
+    ++skipped_lines_;
   } else if (reported_.emplace(whole_row, "").second) {
     file_.problems().add(ErrorCode::syntax, file_.at(),
                          "the line is no JSON object, unlike those before it");
   }
-  return !is_blank(cells_);
+  return false;
+}
+
+// A spreadsheet writes a failed formula as #N/A or #VALUE!, which is no comment.
+bool Table::is_comment() {
+  const std::string_view line = file_.line().substr(file_.line().find_first_not_of(" \t"));
+  if (!line.starts_with('#')) return false;
+  const std::string_view first = cells_.front();
+  if (line.starts_with("# ") || first == "#") return true;
+  if (allows_hash_ || first == "#N/A" || first.ends_with('!') || first.ends_with('?')) return false;
+  if (cells_.size() >= headings_.size())
+    file_.note("rows_commented_out", "left out the rows of ", " that begin with #");
+  return true;
 }
 
 bool Table::read_cells() {
   const Position first_line = file_.at();
   bool is_closed = split_cells(file_.line(), separator_, cells_);
-  const bool has_hash = file_.line().substr(file_.line().find_first_not_of(" \t")).starts_with('#');
-  if (has_hash && !(allows_hash_ && is_closed && cells_.size() >= headings_.size())) return false;
+  if (is_comment()) return false;
   if (!is_closed) joined_lines_ = file_.line();
   for (std::size_t lines = 1; !is_closed && lines < max_lines_of_row && file_.next_of_any_kind();
        ++lines)
     is_closed = split_cells(joined_lines_.append("\n").append(file_.line()), separator_, cells_);
+  // A stray quote in a later row does not close the cell.
+  is_closed &= std::ranges::none_of(
+      cells_, [](std::string_view cell) { return cell.starts_with('"') && cell.contains('\n'); });
   if (is_blank(cells_)) return false;
   while (cells_.size() > headings_.size() && cells_.back().empty()) cells_.pop_back();
   if (is_closed && cells_.size() == headings_.size()) return true;
@@ -152,14 +174,16 @@ bool Table::next() {
   return false;
 }
 
-std::string Table::number(std::size_t index) const {
+std::string Table::number(std::size_t index) {
+  constexpr std::string_view digits = "0123456789";
   std::string text(cells_[index]);
-  const std::size_t comma = text.find(',');
-  if (comma == text.npos || text.contains('.')) return text;
-  const std::size_t decimals =
-      std::min(text.find_first_not_of("0123456789", comma + 1), text.size()) - comma - 1;
-  const bool may_group = separator_ != ';' && comma <= 3 && text[0] != '0' && decimals == 3;
-  if (!may_group) text[comma] = '.';
+  const std::size_t mark = text.find_first_not_of(digits);
+  if (mark == text.npos) return text;
+  const std::size_t end = std::min(text.find_first_not_of(digits, mark + 1), text.size());
+  const bool may_group = text[mark] == (separator_ == ';' ? '.' : ',') && mark >= 1 && mark <= 3 &&
+                         text[0] != '0' && end - mark == 4;
+  if (may_group) wrong(index, "a number without a mark that may group thousands");
+  if (text[mark] == ',' && mark > 0 && !text.contains('.')) text[mark] = '.';
   return text;
 }
 

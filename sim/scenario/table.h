@@ -2,6 +2,7 @@
 #pragma once
 
 #include <initializer_list>
+#include <map>
 #include <optional>
 #include <set>
 #include <span>
@@ -42,12 +43,16 @@ class Table {
   // Lets a row begin with #, if it has all its cells. Call it if the first column has free text.
   void allow_hash_in_first_column() { allows_hash_ = true; }
 
+  // Skips and counts the lines of JSON that are no objects, and does not note new members.
+  void read_as_log() { is_log_ = true; }
+  std::size_t skipped_lines() const { return skipped_lines_; }
+
   // Moves to the next row that has anything in it. Reports rows with too few or too many cells.
   bool next();
   std::string_view cell(std::size_t index) const { return cells_[index]; }
-  // Returns the cell with a point in place of a decimal comma. Where commas may group thousands, as
-  // in "1,250" of a file without semicolons, they stay, so that the number is refused.
-  std::string number(std::size_t index) const;
+  // Returns the cell with a point in place of a decimal comma. Reports a mark that may group
+  // thousands: that of "1,250", or in a file with semicolons that of "1.250".
+  std::string number(std::size_t index);
   // Reports a cell that is no duration, and one whose unit is unknown.
   std::optional<Duration> duration(const Column& column, std::string_view role);
   Position at(std::size_t index) const;
@@ -56,16 +61,21 @@ class Table {
 
  private:
   bool read_cells();
+  bool is_comment();
   bool read_object();
+  void add_heading(std::string heading);
   void add_members(const Value& object, const std::string& prefix);
 
   RecordingLines& file_;
   bool is_json_ = false;
   char separator_ = ',';
   bool allows_hash_ = false;
+  bool is_log_ = false;
+  std::size_t skipped_lines_ = 0;
   bool is_at_first_row_ = false;
   std::vector<std::string> headings_;
   std::vector<std::string> plain_headings_;
+  std::map<std::string, std::size_t> places_;  // A key is a heading, as written or plain.
   std::vector<std::string_view> cells_;
   std::string joined_lines_;     // A quoted cell may hold line breaks.
   std::optional<Value> object_;  // This holds the cells of a row of JSON.

@@ -41,7 +41,8 @@ class Recorded {
     std::optional<Value> value = parse_json(text, "scenario.json", problems);
     REQUIRE(value.has_value());
     embed_recordings(*value, (folder_ / "scenario.json").string(), problems);
-    return read_scenario(*value, problems);
+    std::optional<Scenario> scenario = read_scenario(*value, problems);
+    return problems.empty() ? scenario : std::nullopt;
   }
 
   Problems problems;
@@ -79,7 +80,7 @@ TEST_CASE("a recorded file becomes part of the scenario, which then runs without
   CHECK(run(again).operations.ok == 2);
 }
 
-TEST_CASE("every bad line of a recording is named with its file and line") {
+TEST_CASE("each mistake in a recording is named with its file and first line") {
   Recorded recorded(
       "at,service,key\n"
       "1ms,3ms,1\n"
@@ -100,13 +101,13 @@ TEST_CASE("every bad line of a recording is named with its file and line") {
   CHECK(reports(3, ErrorCode::wrong_value, {"soon"}));
   CHECK(reports(4, ErrorCode::syntax, {"2", "3"}));  // The line and the header differ in length.
   CHECK(reports(5, ErrorCode::wrong_value, {"-3ms"}));
-  CHECK(reports(6, ErrorCode::wrong_value, {"one"}));
+  CHECK(errors.size() == 3);  // Line 6 repeats the mistake of line 5.
 }
 
 TEST_CASE("a recording that is missing, empty or of something else is refused") {
   Recorded missing("at\n");
   CHECK(!missing.read("nowhere.csv"));
-  CHECK(missing.problems.to_text().contains("scenario.json:3:"));
+  CHECK(missing.problems.to_text().contains("scenario.json:4:"));
   CHECK(missing.problems.has(ErrorCode::cannot_read));
 
   Recorded empty("\n");

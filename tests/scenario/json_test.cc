@@ -122,7 +122,7 @@ constexpr std::array<Bad, 37> bad = {{
     {"bad_escape.json", "1:15 syntax"},
     {"binary.json", "1:8 syntax"},
     {"blank.json", "1:1 syntax"},
-    {"broken_byte_order_mark.json", "1:2 syntax"},
+    {"broken_byte_order_mark.json", "1:1 syntax"},
     {"capital_literal.json", "1:9 syntax"},
     {"closing_bracket.json", "1:1 syntax"},
     {"control_character.json", "1:13 syntax"},

@@ -39,8 +39,7 @@ def played(folder, text, name="r.txt"):
 def errors(folder, text, name="r.txt"):
     scenario_for(folder, text, name)
     done = simulator.ballast("validate", "s.json", "--json", code=65)
-    return [each for each in json.loads(done.stdout)["files"][0]["errors"]
-            if each["source"].endswith("r.txt")]
+    return json.loads(done.stdout)["files"][0]["errors"]
 
 
 def date_of(microseconds):
@@ -49,7 +48,7 @@ def date_of(microseconds):
 
 def saved(rows, draw):
     """Writes the rows in one of the ways in which people and spreadsheets do."""
-    separator = draw.choice(",;\t")
+    separator = draw.choice([",", ";", "\t", None])  # JSON Lines have none.
     point = "," if separator == ";" else "."
     at_heading, at = draw.choice([
         ("at", lambda us: f"{us}us"), ("At (ms)", lambda us: str(us // 1000)),
@@ -63,7 +62,7 @@ def saved(rows, draw):
     table = [[at_heading, service_heading, "Key", "remark"]]
     table += [[at(a), service(s), key, draw.choice(["", 'a "b"', "two\nlines"])]
               for a, s, key in rows]
-    if draw.random() < 0.2:
+    if separator is None:
         return "".join(json.dumps(dict(zip(table[0], row))) + "\n" for row in table[1:])
     order = draw.sample(range(4), 4)
     table = [[row[i] for i in order] for row in table]
@@ -99,7 +98,8 @@ REQUESTS = [(0, 25_000, "/a"), (500_000, 18_400, "/b"), (1_250_000, 7_000, "/a")
 TOOLS = {
     "k6 json": lines_of([{"type": "Metric", "data": {"name": "vus"}, "metric": "vus"}, *(
         {"metric": metric, "type": "Point",
-         "data": {"time": iso(at + took), "value": took / 1000, "tags": {"name": "http://h" + path}}}
+         "data": {"time": iso(at + took), "value": took / 1000,
+                  "tags": {"name": "http://h" + path}}}
         for at, took, path in REQUESTS for metric in ("http_reqs", "http_req_duration"))]),
     "k6 csv": "metric_name,timestamp,metric_value,name\n" + "".join(
         f"{metric},{EPOCH_MS * 1000 + at + took},{took / 1000},http://h{path}\n"
@@ -126,7 +126,7 @@ def test_the_format_of_a_tool_gives_its_unit(tool, folder):
 
 @pytest.mark.needs("proxies")
 def test_the_error_for_a_missing_unit_has_the_words_that_mend_it(folder):
-    log = lines_of({"timestamp": iso(at), "status": 200, "latency": took / 1000, "key": path}
+    log = lines_of({"timestamp": iso(at + took), "uri": path, "latency": took / 1000}
                    for at, took, path in REQUESTS)
     error, = errors(folder, log)
     name, = [each for each in error["message"].split('"') if each.startswith("r.txt#")]
@@ -137,9 +137,14 @@ def test_the_error_for_a_missing_unit_has_the_words_that_mend_it(folder):
     ("at,service\n" + "1s,40\n" * 200, "wrong_value"),
     ("at,service\n" + "1s\n" * 200, "syntax"),
     ("at\tservice_ms\n1s\t1,250\n", "wrong_value"),
+    ("at;service_ms\n1s;1.250\n", "wrong_value"),
+    ("at\n172800000000000\n", "wrong_value"),
+    ("at\n1.73832E+12\n", "wrong_value"),
+    ("at,service\n0s,1ms\n#N/A,2ms\n", "wrong_value"),
+    ('at\tkey\n0s\t"a\n1s\t5" disk\n', "syntax"),
     ("at\n2025-02-31T12:00:00Z\n", "wrong_value"),
     ("at,At\n1s,2s\n", "duplicate"),
-    ("at,service\n1s,4ms\n".encode("utf-16"), "syntax")], ids=range(6))
+    ("at,service\n1s,4ms\n".encode("utf-16"), "syntax")], ids=range(11))
 def test_one_mistake_is_one_error(text, code, folder):
     assert [each["code"] for each in errors(folder, text)] == [code]
 

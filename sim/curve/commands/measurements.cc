@@ -26,7 +26,14 @@ class MeasurementReader {
         table_(table),
         problems_(problems) {}
 
-  bool check_header() {
+  bool check_header(RecordingLines& file) {
+    file.allow_roles(roles());
+    for (const std::string_view role : roles()) {
+      const NamedColumn* const named = file.named(role);
+      if (named != nullptr && !named->column.empty() && !table_.find(plain_heading(named->column)))
+        problems_.add(ErrorCode::missing_key, table_.at(0),
+                      "no column is called " + in_quotes(named->column));
+    }
     for (std::size_t i = 0; i < table_.headings().size(); ++i) {
       const NamedHeading heading = heading_at(i);
       if (std::ranges::contains(headings_, heading.name, &NamedHeading::name)) {
@@ -68,6 +75,11 @@ class MeasurementReader {
     for (const Metric& metric : metrics_) names.push_back(metric.name);
     return names;
   }
+  std::vector<std::string_view> roles() const {
+    std::vector<std::string_view> names = metric_names();
+    names.append_range(std::array<std::string_view, 3>{"clients", "load", "predict"});
+    return names;
+  }
   static bool is_load(std::string_view name) { return name == "clients" || name == "load"; }
   bool is_metric(std::string_view name) const {
     return find_metric(name, scenario_).metric.has_value();
@@ -75,9 +87,7 @@ class MeasurementReader {
 
   // The user may name the column of a metric or of the load. A setting keeps its spelling.
   NamedHeading heading_at(std::size_t index) {
-    std::vector<std::string_view> roles = metric_names();
-    roles.append_range(std::array<std::string_view, 3>{"clients", "load", "predict"});
-    for (const std::string_view role : roles) {
+    for (const std::string_view role : roles()) {
       const std::string plain = plain_heading(role);
       const std::string_view name = plain;
       const std::optional<Column> column = table_.column_for(role, {&name, 1}, false);
@@ -99,8 +109,8 @@ class MeasurementReader {
       point.is_predicted = answer == "yes";
     } else if (const auto metric = find_metric(name, scenario_).metric) {
       const std::optional<Duration> time = parse_measured(table_.number(index), unit);
-      const std::optional<std::uint64_t> value =
-          parse_bound(time ? to_text(*time) : table_.number(index), metric->unit);
+      std::optional<std::uint64_t> value = parse_bound(table_.number(index), metric->unit);
+      if (time && !value) value = parse_bound(to_text(*time), metric->unit);
       if (!value || *value == 0)
         return table_.wrong(index, std::string(bound_form(metric->unit)) + ", above 0");
       point.metrics.push_back(*metric);
@@ -155,7 +165,7 @@ std::vector<MeasuredPoint> read_measurements(const std::string& file,
     Table table(lines);
     if (table.is_title()) continue;
     MeasurementReader reader(options, table, problems);
-    for (const bool is_good = reader.check_header();
+    for (const bool is_good = reader.check_header(lines);
          is_good && points.size() <= max_measured_rows && table.next();)
       points.push_back(reader.read_row());
     break;

@@ -166,6 +166,7 @@ class Import(Case):
             "retry_budget": {"share": {"min_concurrency": 3, "percent": "0%"}},
             "probe_interval": "1s", "probe_failures": 2,
             "outlier": {"rule": "within_share", "max_share": "50%"},
+            "total_connections": 1024, "max_pending": 1024, "max_in_flight": 0,
             "addresses": ["10.0.0.1:80", "10.0.0.2:80"], "weights": [1, 2]})
         (line,) = (each["line"] for each in self.answer["directives"] if each["matters"])
         self.assertIn("interval_jitter", ENVOY.split("\n")[line - 1])
@@ -197,7 +198,7 @@ class Import(Case):
         self.imported(ENVOY, "--log", "day.csv")
         self.assertEqual(self.scenario["workload"]["arrivals"]["replay"]["requests"], "day.csv")
         self.imported(ENVOY, "--log", "day.csv", "--concurrency", "2")
-        self.assertEqual(self.scenario["workload"]["arrivals"]["replay"]["workers"], 2)
+        self.assertEqual(self.scenario["workload"]["arrivals"]["replay"]["workers"], 2 * 2)
         shown = self.command("import proxy --log day.csv --out new/s.json", 0)
         self.command("run new/s.json" + shown.rpartition("new/s.json")[2], (0, 2))
         require_error(self.refused(ENVOY, "--log lost.csv", 65), "cannot_read", "lost.csv")

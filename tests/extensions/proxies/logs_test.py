@@ -89,8 +89,8 @@ class Logs(simulator.Case):
     def test_a_unit_is_not_guessed(self):
         lines = ['{"ts": 1740823200.5, "duration": 18.4}', '{"ts": 1740823201.5, "duration": 18}']
         self.command_error(self.prepare(NGINX.format(""), lines), 65, "wrong_value",
-                           "log#at=ts,service=duration:ms", source="log")
-        self.command("import p --log log#at=ts,service=duration:ms --out s.json", 0)
+                           "log#service=:ms", source="log")
+        self.command("import p --log log#service=:ms --out s.json", 0)
         self.expect(p50=">17ms", p99="<20ms")
 
     def test_workers_stay_those_of_each_server_if_the_log_names_none(self):

@@ -130,3 +130,46 @@ class Rules(simulator.Case):
         self.assertRegex(self.said, "cookie S.*mode http.*s4.*timeout client.*9000.*redispatch")
         self.play(self.imported(text, "--fault kill"), 0)
         require_note(self.summary(), "caveat", "approximated", "option redispatch 2")
+
+    def test_timeout_tunnel_replaces_that_of_the_server_only_for_tcp(self):
+        text = BACKEND.format("timeout tunnel 9s")
+        self.assertEqual([self.config(each)["per_try_timeout"]
+                          for each in (text, text.replace("mode http", "mode tcp"))], ["1s", "9s"])
+
+    def test_nginx_keeps_connections_only_if_the_location_lets_it(self):
+        outer = "proxy_http_version 1.1; proxy_set_header Connection '';\n"
+        for upstream, location, keeps in [
+                ("least_conn; keepalive 8;", "", True), ("keepalive 8; least_conn;", "", False),
+                ("keepalive 8;", "proxy_set_header Host $host;", False),
+                ("keepalive 8;", "proxy_set_header Connection $connection_upgrade;", False)]:
+            config = self.config("http {\n" + outer + UPSTREAM.format(upstream, location) + "}")
+            self.assertEqual("keepalive" in config, keeps, upstream + location)
+
+    def test_nginx_finds_includes_by_pattern_and_upstreams_in_any_case(self):
+        config = self.config(
+            "# configuration file /n/nginx.conf:\nupstream u { server 10.0.0.1; }\n"
+            "server { location / { proxy_pass http://U; include s/*/[0-9]?.conf; } }\n"
+            "# configuration file /n/s/a/10.conf:\nproxy_read_timeout 7s;\n")
+        self.assertEqual(config["per_try_timeout"], "7s")
+
+    def test_envoy_takes_the_main_route_and_the_defaults_of_its_api(self):
+        def config(host=None, **cluster):
+            hosts = [{"endpoint": {"address": {"socket_address": {
+                "address": f"10.0.0.{n}", "port_value": 80}}}} for n in (1, 2)]
+            hosts[0].update(host or {})
+            routes = [{"match": {"path": "/up"}, "route": {"cluster": "c", "timeout": "1s"}},
+                      {"match": {"prefix": "/"}, "route": {"cluster": "c", "timeout": "8s"}}]
+            return self.config(json.dumps({"resources": [
+                {"virtual_hosts": [{"routes": routes}]},
+                {"name": "c", "load_assignment": {"endpoints": [{"lb_endpoints": hosts}]},
+                 **cluster}]}))
+
+        self.assertEqual(config()["timeout"], "8s")
+        self.assertEqual(config(circuit_breakers={"thresholds": [{"max_connections": 1024}]}),
+                         config())
+        for status in "unhealthy", 3:
+            self.assertEqual(config({"health_status": status})["disabled"], [2])
+        self.assertEqual(config(circuit_breakers={"thresholds": [{"retry_budget": {}}]})
+                         ["retry_budget"], {"share": {"percent": "20%", "min_concurrency": 3}})
+        self.assertEqual(config(outlier_detection={"enforcing_failure_percentage": 100})
+                         ["outlier"]["failure_share"], "85%")

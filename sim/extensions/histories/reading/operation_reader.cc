@@ -150,7 +150,7 @@ void OperationReader::add(const ParsedLine& line) {
   }
   if (!line.wrong.empty()) return complain(ErrorCode::wrong_value, line, std::string(line.wrong));
   note_time(line);
-  if (line.is_custom) return;
+  if (line.is_custom && !is_operation(line)) return;
   if (line.has_process) return take(line);
   if (line.by_nemesis && line.f == "history_cut_short")
     return complain(ErrorCode::too_large, line,

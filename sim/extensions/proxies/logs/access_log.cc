@@ -12,8 +12,8 @@ namespace {
 
 // This matches Envoy's default format, and Istio's.
 constexpr std::string_view envoy_format =
-    R"([$start_time] "$request" $status $_ $duration_ms $upstream_service_time "$_" "$_" "$_" "$_" )"
-    R"("$upstream_host"$_)";
+    R"([$start_time] "$request" $status $_ $duration_ms $upstream_service_time )"
+    R"("$_" "$_" "$_" "$_" "$upstream_host"$_)";
 
 // HAProxy's formats httplog and tcplog come first. Syslog may cut their lines short.
 constexpr std::string_view standard_formats[] = {
@@ -52,15 +52,16 @@ NginxField take_field(std::string_view& rest) {
 
 // CLIENT - USER [DATE] "REQUEST" STATUS BYTES "REFERRER" "AGENT" FIELDS. Fields without names are
 // known by their form. The request's time comes first, and the upstream's last.
-std::optional<LoggedRequest> read_combined(std::string_view line) {
+std::optional<LoggedRequest> read_combined(std::string_view line, std::string_view unit) {
   const std::size_t close = line.find("] \"");
   const std::size_t open = line.rfind(" [", close);
   if (close == line.npos || open == line.npos) return {};
   const std::string_view before = line.substr(0, std::min(line.substr(0, open).rfind(" - "), open));
   if (before.size() == open && line[close - 1] == 'Z') return {};  // Envoy's, after a prefix
   std::string_view rest = line.substr(close + 3);
-  LineFields fields;
-  fields.set({Role::end}, line.substr(open + 2, close - open - 2));
+  LineFields fields(unit);
+  const std::string_view date = line.substr(open + 2, close - open - 2);
+  fields.set({Role::end}, date);
   fields.set({Role::client}, before.substr(before.rfind(' ') + 1));
   fields.set({Role::request}, take_until(rest, '"'));
   take_until(rest, ' ');
@@ -76,7 +77,8 @@ std::optional<LoggedRequest> read_combined(std::string_view line) {
     } else if (!name.empty()) {
       fields.set(field_named(name), value);
     } else if (value.ends_with("ms")) {
-      fields.set({Role::total}, value);  // Traefik
+      // Traefik ends with the duration, and its date is that of the start.
+      if (fields.set({Role::total}, value)) fields.set({Role::start}, date);
     } else if (is_time) {
       fields.set({fields.has(Role::total) ? Role::upstream : Role::total, "s"}, value);
     }
@@ -107,27 +109,27 @@ class LineParser final : public LogParser {
     std::ranges::stable_sort(given_, std::greater(), &LogFormat::size);
   }
 
-  std::optional<LoggedRequest> read(std::string_view line) override {
-    std::optional<LoggedRequest> found = read_by(given_, line);
-    if (!found) found = read_json(line);
-    if (!found) found = read_combined(line);
-    return found ? found : read_by(standard_, line);
+  std::optional<LoggedRequest> read(std::string_view line, std::string_view unit) override {
+    std::optional<LoggedRequest> found = read_by(given_, line, unit);
+    if (!found) found = read_json(line, unit);
+    if (!found) found = read_combined(line, unit);
+    return found ? found : read_by(standard_, line, unit);
   }
 
  private:
   static std::optional<LoggedRequest> read_by(const std::vector<LogFormat>& formats,
-                                              std::string_view line) {
+                                              std::string_view line, std::string_view unit) {
     for (const LogFormat& format : formats) {
-      if (const std::optional<LoggedRequest> found = format.read(line)) return found;
+      if (const std::optional<LoggedRequest> found = format.read(line, unit)) return found;
     }
     return {};
   }
 
-  std::optional<LoggedRequest> read_json(std::string_view line) {
+  std::optional<LoggedRequest> read_json(std::string_view line, std::string_view unit) {
     if (!line.ends_with('}')) return {};
     Problems ignored;
     json_ = parse_limited_json(line.substr(std::min(line.find('{'), line.size())), "", ignored);
-    LineFields fields;
+    LineFields fields(unit);
     if (json_) read_members(*json_, fields);
     return fields.request();
   }

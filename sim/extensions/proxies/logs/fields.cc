@@ -15,7 +15,7 @@ constexpr std::pair<Field, std::string_view> names[] = {
     {{start}, " start_time startTime accept_date request_date %t %T %Tl %tr %trg %trl %Ts "},
     {{end}, " time_local time_iso8601 msec time timestamp @timestamp ts date datetime "},
     {{total, "s"}, " request_time requestTime rt session_time "},
-    {{total, "ms"}, " duration_ms latency_ms response_time_ms %Ta %Tt %Tu "},
+    {{total, "ms"}, " %Ta %Tt %Tu "},
     {{total}, " duration response_time responsetime responseTime req_time reqtime latency "},
     {{upstream, "s"}, " upstream_response_time upstreamResponseTime upstream_session_time urt "},
     {{upstream, "ms"}, " upstream_service_time x_envoy_upstream_service_time %Tr "},
@@ -56,7 +56,11 @@ Field field_named(std::string_view name, bool is_of_envoy) {
     if (const std::size_t at = list.find(word); at != list.npos)
       return {field.role, field.unit, list.substr(at + 1, name.size())};
   }
-  return {};
+  // A duration may have its unit in its name, as in latency_us.
+  const std::size_t bar = name.rfind('_');
+  const std::string_view unit = bar == name.npos ? "" : unit_named(name.substr(bar + 1));
+  const Role role = unit.empty() ? none : field_named(name.substr(0, bar)).role;
+  return role == total || role == upstream ? Field{role, unit} : Field{};
 }
 
 bool LineFields::set(Field field, std::string_view text) {
@@ -80,7 +84,7 @@ bool LineFields::set(Field field, std::string_view text) {
   } else if (role == status && entry.text != "-") {
     if (text.find_first_not_of("0123456789") != text.npos) return false;
   } else if (role >= total && role < status && entry.text != "-") {
-    entry.time = parse_measured(text, field.unit);
+    entry.time = parse_measured(text, field.unit.empty() ? unit_ : field.unit);
     entry.lacks_unit = !entry.time && field.unit.empty() && parse_measured(text, "ns");
     if (!entry.lacks_unit && (!entry.time || entry.time > longest)) return false;
     if (entry.lacks_unit && old.time) return true;
@@ -124,7 +128,6 @@ std::optional<LoggedRequest> LineFields::request() const {
   LoggedRequest out;
   out.stamp = *date.time;
   out.has_fraction = date.has_fraction;
-  out.name_of_stamp = date.name;
   if (!out.has_fraction && at(milliseconds).time) {
     out.stamp += *at(milliseconds).time;
     out.has_fraction = true;

@@ -42,6 +42,9 @@ Field field_named(std::string_view name, bool is_of_envoy = false);
 
 class LineFields {
  public:
+  // `unit` is that of the durations whose fields have none. It may be empty.
+  explicit LineFields(std::string_view unit) : unit_(unit) {}
+
   // Returns false if the text cannot be such a value. "-" stands for no value. Of the list that
   // several tries leave, such as "0.001, 0.020", the last counts.
   bool set(Field field, std::string_view text);
@@ -62,6 +65,7 @@ class LineFields {
   std::string_view text(Role role) const { return at(role).text; }
   void add_times(LoggedRequest& out) const;
 
+  std::string_view unit_;
   std::array<Entry, static_cast<std::size_t>(Role::count)> entries_ = {};
 };
 

@@ -96,10 +96,10 @@ std::optional<LoggedRequest> LogFormat::match(std::size_t part, std::string_view
   return {};
 }
 
-std::optional<LoggedRequest> LogFormat::read(std::string_view line) const {
+std::optional<LoggedRequest> LogFormat::read(std::string_view line, std::string_view unit) const {
   for (int tries = max_tries; !line.empty() && tries > 0; take_until(line, ' ')) {
     if (!line.starts_with(opening_)) continue;
-    if (auto found = match(0, line.substr(opening_.size()), {}, tries)) return found;
+    if (auto found = match(0, line.substr(opening_.size()), LineFields(unit), tries)) return found;
   }
   return {};
 }

@@ -14,7 +14,7 @@ class LogFormat {
   explicit LogFormat(std::string_view format);
 
   // Nothing if the line has another format. It may have a prefix, as from syslog.
-  std::optional<LoggedRequest> read(std::string_view line) const;
+  std::optional<LoggedRequest> read(std::string_view line, std::string_view unit) const;
   std::size_t size() const { return parts_.size(); }
 
  private:
