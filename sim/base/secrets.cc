@@ -1,7 +1,6 @@
 #include "sim/base/secrets.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 #include <mutex>
 #include <shared_mutex>
@@ -34,16 +33,22 @@ Secrets& secrets() {
 
 }  // namespace
 
-void keep_secret(const std::string& name) {
-  const char* const value = std::getenv(name.c_str());
+void keep_secret(const std::string& name, std::string_view value) {
   const std::scoped_lock lock(secrets().mutex);
-  for (std::string_view rest = value == nullptr ? "" : value; !rest.empty();) {
-    std::string line(take_line(rest));
-    if (line.ends_with('\r')) line.pop_back();
-    if (line.size() < shortest_secret) continue;
-    const std::string json = to_json(line);
+  const auto keep = [&](std::string_view text) {
+    if (text.size() < shortest_secret) return;
+    const std::string json = to_json(std::string(text));
     secrets().replacements.try_emplace(json.substr(1, json.size() - 2), "$" + name);
-    secrets().replacements.try_emplace(std::move(line), "$" + name);
+    secrets().replacements.try_emplace(std::string(text), "$" + name);
+  };
+  while (!value.empty()) {
+    std::string_view line = take_line(value);
+    if (line.ends_with('\r')) line.remove_suffix(1);
+    keep(line);
+    for (take_until(line, '"'); !line.empty(); take_until(line, '"')) {
+      const std::string_view quoted = take_until(line, '"');
+      if (!line.starts_with(':')) keep(quoted);
+    }
   }
 }
 
@@ -66,8 +71,9 @@ std::string json_without_secrets(std::string_view json) {
     std::size_t end = is_string ? 1 : std::max<std::size_t>(json.find_first_of(delimiters), 1);
     while (is_string && end < json.size() && json[end] != '"') end += json[end] == '\\' ? 2 : 1;
     const std::string_view token = json.substr(0, is_string ? end + 1 : end);
-    const std::string hidden = without_secrets(token);
-    safe += is_string || hidden == token ? hidden : to_json(hidden);
+    const std::string_view inside = is_string ? token.substr(1, token.size() - 2) : token;
+    const std::string hidden = without_secrets(inside);
+    safe += hidden == inside ? std::string(token) : '"' + hidden + '"';
     json.remove_prefix(token.size());
   }
   return safe;

@@ -148,8 +148,14 @@ ErrorCode ProgramError::error_code() const {
 
 std::string excerpt(std::string_view text) {
   constexpr std::size_t longest = 300;
-  const std::string safe = without_secrets(text);
+  const std::string safe = piece_without_secrets(text);
   return visible(utf8(safe.substr(0, longest))) + (safe.size() > longest ? "..." : "");
+}
+
+void keep_secrets_of(const Launch& launch) {
+  for (const std::string& name : launch.environment) {
+    if (const char* value = std::getenv(name.c_str())) keep_secret(name, value);
+  }
 }
 
 std::vector<std::string> words_of(std::string_view command) {

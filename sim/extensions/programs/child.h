@@ -97,6 +97,9 @@ struct Launch {
   friend bool operator==(const Launch&, const Launch&) = default;
 };
 
+// Keeps the values that the program gets from the user's environment out of all results.
+void keep_secrets_of(const Launch& launch);
+
 // Splits a command at spaces, except within quotes or after a backslash. Throws ProgramError.
 std::vector<std::string> words_of(std::string_view command);
 

@@ -5,7 +5,6 @@
 #include <set>
 
 #include "sim/base/escape.h"
-#include "sim/base/secrets.h"
 #include "sim/extensions/programs/answer.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/commands/new.h"
@@ -419,7 +418,7 @@ void ExternalPrograms::read(const Value& value, const Value& nodes, ObjectReader
   object.must_have(command.key, launch.command);
   object.may_have("directory", launch.directory);
   read_environment(value, object, launch, r);
-  std::ranges::for_each(launch.environment, keep_secret);
+  external::keep_secrets_of(launch);
   object.may_have("timeout", launch.timeout, answer_timeouts);
   object.may_have("check_determinism", check_determinism);
   if (!read_manner(value, object, launch, r)) return object.fail();

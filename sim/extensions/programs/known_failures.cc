@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/secrets.h"
 #include "sim/base/sentence.h"
 #include "sim/base/text.h"
 #include "sim/extensions/programs/last_words.h"
@@ -71,8 +72,9 @@ FailureName FailureName::of_server_end(const LastWords& words) {
 }
 
 bool KnownFailures::set_aside(const FailureName& failure, ProgramTallies& tallies) const {
-  const auto found = std::ranges::find_if(
-      entries, [&](const std::string& entry) { return matches_wildcards(entry, failure.exact); });
+  const auto found = std::ranges::find_if(entries, [&](const std::string& entry) {
+    return matches_wildcards(without_secrets(entry), failure.exact);
+  });
   if (found != entries.end()) tallies.add(KnownFailureTally{*found, 1});
   return found != entries.end();
 }

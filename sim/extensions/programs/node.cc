@@ -3,7 +3,6 @@
 #include <ranges>
 #include <vector>
 
-#include "sim/base/secrets.h"
 #include "sim/extensions/programs/answer.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/conversation.h"
@@ -510,7 +509,6 @@ class ProgramNode final : public Process, public ProgramView {
   void finish_step(StepContext& context) {
     std::optional<BrokenRule>& broken = context.effects->broken_rule;
     std::vector<SdkMessage> messages = conversation_.take_sdk_messages();
-    for (SdkMessage& each : messages) each.text = json_without_secrets(each.text);
     unfinished_sdk_line_.clear();
     if (!messages.empty() && messages.back().is_unfinished) {
       unfinished_sdk_line_ = excerpt(messages.back().text);

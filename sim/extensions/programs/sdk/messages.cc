@@ -1,6 +1,7 @@
 #include "sim/extensions/programs/sdk/messages.h"
 
 #include "sim/base/escape.h"
+#include "sim/base/secrets.h"
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/regex.h"
@@ -62,7 +63,8 @@ BrokenRule unreadable_message(std::string_view why, std::string_view text) {
 }
 
 std::vector<std::string> values_within(const Value& details) {
-  if (details.is(Value::Kind::string) || details.is(Value::Kind::number)) return {details.text};
+  if (details.is(Value::Kind::string) || details.is(Value::Kind::number))
+    return {without_secrets(details.text)};
   std::vector<std::string> values;
   for (const Value& each : details.children) values.append_range(values_within(each));
   return values;
@@ -92,9 +94,9 @@ std::optional<BrokenRule> apply_assertion(const Value& body, const KnownFailures
   const SdkAssertion assertion = read_assertion(body, problems);
   if (!problems.empty())
     return unreadable_message(problems.sorted().front().sentence, to_json(body));
-  const AssertionTally tally{.message = assertion.message,
+  const AssertionTally tally{.message = without_secrets(assertion.message),
                              .kind = assertion.kind(),
-                             .location = location_text(get(body, "location")),
+                             .location = without_secrets(location_text(get(body, "location"))),
                              .passes = assertion.hit && assertion.passes(),
                              .failures = assertion.hit && !assertion.passes(),
                              .declared = !assertion.hit};

@@ -209,6 +209,8 @@ class ServerChannel final : public Channel {
       std::string line = utf8(take_line(rest));
       const std::size_t line_end = output.size() - std::min(rest.size(), output.size());
       if (line.ends_with('\r')) line.pop_back();
+      // A server may die between two writes of a secret.
+      if (rest.empty() && !whole_log.ends_with('\n')) line = piece_without_secrets(line);
       if (!line.empty()) write_line(line, line_end, lines, w);
     }
     lines.end_array();
@@ -323,9 +325,12 @@ class ServerChannel final : public Channel {
       fact_line_ends_.push_back(line_end);
       effects.begin_object().member("do", "observe").member("ahead", true);
       effects.key("fact").begin_object().key(fact).begin_object();
-      for (const std::string& field : fields)
-        (is_registered ? write_group : write_field)(effects.key(field),
-                                                    regex.named_group(*groups, field));
+      const bool has_secret = without_secrets(line) != line;
+      for (const std::string& field : fields) {
+        const std::string text(regex.named_group(*groups, field));
+        (is_registered ? write_group : write_field)(
+            effects.key(field), has_secret ? piece_without_secrets(text) : text);
+      }
       effects.end_object().end_object().end_object();
     }
     return is_notable;

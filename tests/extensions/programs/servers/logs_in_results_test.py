@@ -64,9 +64,9 @@ def test_no_file_of_a_result_has_a_secret_of_the_environment(folder):
     secret = "hunter2-" + "xyzzy"
     script = ["sleep 1", 'printf "a ${TOKEN%????}"; sleep 0.1; echo "${TOKEN#?????????}" >&2',
               'echo "used $TOKEN"', 'echo "{\\"note\\": {\\"of\\": \\"$TOKEN\\"}}" ' + SDK,
-              'printf %0295d 0; echo " $TOKEN" >&2; exit 1']
+              'sleep 0.1; printf %0295d 0; echo " $TOKEN" >&2; exit 1']
     summary = run(folder, script, 1, env={"TOKEN": secret}, environment={"TOKEN": None},
-                  facts={"used": r"used (?P<token>hunter\S+)"})
+                  facts={"used": r"used (?P<token>h\w+)"})
     assert summary["violations"][0]["property"] == "server_ended"
     assert (folder / "out/n1.log").read_text().count("$TOKEN") == 3
     assert '"token":"$TOKEN"' in (folder / "out/trace.jsonl").read_text()
