@@ -88,8 +88,10 @@ struct Description {
 };
 using Descriptions = std::vector<Description>;
 
-// Shows the top-level keys only.
+// Shows only those top-level keys that users write.
 Description describe_scenario() {
+  constexpr std::string_view keys_of_sweeps[] = {"has_random_faults", "has_fixed_keys",
+                                                 "kept_disks"};
   const TypeInfo info = scenario_info();
   std::string text = info.doc + " For example:\n\n" +
                      R"(  { "nodes": { "server": { "count": 5, "algorithm": "raft" } },
@@ -99,8 +101,10 @@ Description describe_scenario() {
 )";
   for (const auto& [topic, fields] : by_topic(info.fields)) {
     if (!topic.empty()) text += formatted("\n{}:\n", topic);
-    for (const FieldInfo& field : fields)
-      text += named_line(field.name, 18, first_sentence(field.doc));
+    for (const FieldInfo& field : fields) {
+      if (!std::ranges::contains(keys_of_sweeps, field.name))
+        text += named_line(field.name, 18, first_sentence(field.doc));
+    }
   }
   text += "\n" + own_command("describe") +
           "WORD explains a key, an algorithm, a metric or a word of the output.\n" +

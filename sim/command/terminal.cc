@@ -161,8 +161,9 @@ void RunCounter::count(std::string_view total) {
   ++runs_;
   const std::uint64_t milliseconds = wall_milliseconds() - begun_;
   if (!line_.is_due(milliseconds)) return;
-  line_.show(above_ + formatted("{}: {} in {} s{}{}", activity_, counted(runs_, "run"),
-                                milliseconds / 1000, total.empty() ? "" : ", ", total));
+  line_.show(above_ + formatted("{}: {}{} in {} s", activity_, counted(runs_, "run"),
+                                total.empty() ? "" : formatted(" ({})", total),
+                                milliseconds / 1000));
 }
 
 void RunCounter::show_above(std::string lines) {

@@ -646,7 +646,7 @@ Scenario with_random_faults(const Scenario& original, const Profile& profile, st
   Scenario scenario =
       draw_run(original, profile, baseline_runs.of(original, profile), style, seed,
                style == RunStyle::restarts ? &baseline_runs.restarts(original, profile) : nullptr);
-  if (seed % StartupOdds::seeds_per_first_start == 0 || attacks_first_start(scenario))
+  if (StartupOdds::starts_from_nothing(seed) || attacks_first_start(scenario))
     scenario.kept_disks.reset();
   if (original.is_pinned("kept_disks")) scenario.kept_disks = original.kept_disks;
   if (!scenario.workload && profile.liveness > 0 &&

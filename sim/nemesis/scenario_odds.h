@@ -174,8 +174,9 @@ struct RunCostSamples {
 // Real servers need time to start, and the faults usually wait for them. But first starts have bugs
 // too, so some runs strike earlier, and crash a server during its first syncs.
 struct StartupOdds {
-  // A restart may sync what the first start has left unsynced, so some runs get no kept disks.
-  static constexpr std::uint64_t seeds_per_first_start = 10;
+  // A first incarnation may have bugs of its own, and a restart may sync what it has left unsynced.
+  // So some runs of any sweep get no kept disks. Not so seed 1, which a sweep makes twice.
+  static constexpr bool starts_from_nothing(std::uint64_t seed) { return seed % 10 == 2; }
   static constexpr Ratio early_faults{1, 6};
   // The crash comes within this many mean flush times, plus a margin for disks that take no time.
   static constexpr std::uint64_t crash_window_syncs = 24;

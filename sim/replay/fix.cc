@@ -10,6 +10,7 @@
 #include "sim/base/text.h"
 #include "sim/base/work_meter.h"
 #include "sim/scenario/cross_validation.h"
+#include "sim/trials/cause.h"
 
 namespace ballast {
 namespace {
@@ -88,8 +89,10 @@ void require_pass_of_assertion(const Repro& record, RunOutcome& outcome) {
 // Returns the shrunk run with the script and the faults that the user has written, or nothing if
 // the scenario of the original has neither.
 std::optional<Scenario> with_written_items(Scenario shrunk, const Scenario& original) {
+  const Time start =
+      Time{} + (original.workload ? original.workload->earliest_start() : Duration{});
   const auto is_drawn = [&](const Fault& fault) {
-    return original.has_random_faults && (fault.optional || fault.at == Time{});
+    return original.has_random_faults && looks_drawn(fault, start);
   };
   const bool has_script = original.workload && original.workload->script;
   if (!has_script && std::ranges::all_of(original.faults, is_drawn)) return std::nullopt;

@@ -79,6 +79,11 @@ std::string csv_prefix(const SweepPlan& plan, std::uint64_t cell) {
   return cell_columns(plan, plan.cells[cell].file, plan.cells[cell].values);
 }
 
+bool FailureKind::is_like(const FailureKind& other) const {
+  return !symptom.empty() && symptom == other.symptom &&
+         (needs == other.needs || std::ranges::find_first_of(needs, other.needs) != needs.end());
+}
+
 std::string FailureKind::id_of_rest() const {
   return failure_id({.algorithms = id, .property = property, .code = to_json(needs)});
 }
@@ -104,9 +109,12 @@ void SweepTotals::add_kind(FailureKind kind) {
     return add_kind(std::move(kind));
   }
   known->runs += kind.runs;
-  if (known->later_runs.size() < FailureKind::max_later_runs &&
-      std::cmp_less(known - kinds.data(), max_recorded_kinds))
-    known->later_runs.push_back(std::move(kind.first));
+  std::vector<ExampleRun>& later = known->later_runs;
+  if (later.size() == FailureKind::max_later_runs && later.back().run < kind.first.run) return;
+  later.push_back(std::move(kind.first));
+  later.append_range(kind.later_runs);
+  std::ranges::stable_sort(later, {}, &ExampleRun::run);
+  later.resize(std::min(later.size(), FailureKind::max_later_runs));
 }
 
 void SweepTotals::insert(FailureKind kind) {

@@ -59,10 +59,9 @@ struct FailureKind {
   // this.
   bool is_recording_interrupted = false;
 
-  // Whether shrinking has shown that both have the same symptom and need the same faults.
-  bool is_like(const FailureKind& other) const {
-    return !symptom.empty() && symptom == other.symptom && needs == other.needs;
-  }
+  // Whether shrinking has shown that both have the same symptom, and cannot be told apart by taking
+  // away what one of them needs.
+  bool is_like(const FailureKind& other) const;
   // Returns the id for those runs of this kind that turn out to need other faults.
   std::string id_of_rest() const;
 

@@ -60,6 +60,22 @@ bool is_meant_to_fail(const Scenario& scenario) {
          });
 }
 
+bool drops_or_copies_messages(const Fault& fault) {
+  return fault.action.is<LinkLoss>() || fault.action.is<LinkDuplicate>() ||
+         fault.action.is<LinkReplay>();
+}
+
+bool hits_messages_at_random(const Fault& fault) {
+  if (const auto* delay = fault.action.get_if<LinkDelay>())
+    return delay->add.min() != delay->add.max();
+  if (const auto* loss = fault.action.get_if<LinkLoss>()) return loss->rate < Ratio{1, 1};
+  return fault.action.is<LinkReorder>() || drops_or_copies_messages(fault);
+}
+
+bool looks_drawn(const Fault& fault, Time start_of_load) {
+  return fault.optional || (fault.at <= start_of_load && hits_messages_at_random(fault));
+}
+
 std::string failure_id(const Cause& cause) {
   Fingerprint hash;
   fold(hash, cause.algorithms);

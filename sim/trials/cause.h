@@ -31,6 +31,15 @@ bool is_same_failure(const Cause& found, const Cause& wanted);
 // Whether the scenario expects a violation, or runs a mutant: an algorithm with a deliberate bug.
 bool is_meant_to_fail(const Scenario& scenario);
 
+bool drops_or_copies_messages(const Fault& fault);
+// Whether the fault draws the fate of each message at random. A reader of the scenario then cannot
+// see which messages it hits.
+bool hits_messages_at_random(const Fault& fault);
+
+// A record does not say which faults a profile has drawn. Those are optional, or else disturb
+// messages at random from the start of the load.
+bool looks_drawn(const Fault& fault, Time start_of_load);
+
 // Returns a hash of the cause as twelve hexadecimal digits. Shrinking and saving a failure keep
 // this id, unless its code changes as is_same_failure() allows. The wording of the violation
 // does not affect it.

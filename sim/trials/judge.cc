@@ -8,6 +8,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/fingerprint.h"
 #include "sim/nemesis/random_faults.h"
+#include "sim/nemesis/scenario_odds.h"
 #include "sim/scenario/programs.h"
 #include "sim/trials/steady_window.h"
 
@@ -89,9 +90,15 @@ bool has_refused_kept_disk(const RunOutcome& outcome) {
 JudgedRun run_within_budget(const CellPlan& cell, const RunQuestion& question, RunPlace place,
                             bool is_as_written) {
   RunVariant variant{is_as_written};
+  // A profile makes this choice itself. Without one, the first ten seeds pay for one start only.
+  constexpr std::uint64_t seeds_of_one_start = 10;
+  variant.has_empty_disks = place.seed > seeds_of_one_start && cell.scenario.kept_disks &&
+                            !cell.profile && StartupOdds::starts_from_nothing(place.seed);
   JudgedRun judged = run_variant(cell, question, place, variant);
-  variant.has_empty_disks = has_refused_kept_disk(judged.outcome);
-  if (variant.has_empty_disks) judged = run_variant(cell, question, place, variant);
+  if (has_refused_kept_disk(judged.outcome)) {
+    variant.has_empty_disks = true;
+    judged = run_variant(cell, question, place, variant);
+  }
   variant.has_larger_budget = needs_larger_budget(judged.outcome, cell);
   if (variant.has_larger_budget) judged = run_variant(cell, question, place, variant);
   return judged;

@@ -94,7 +94,7 @@ class Folder(Case):
         self.assertEqual(self.fix(failure)["runs"], 2)
         self.assertEqual(len(list(self.folder.glob("kept/*"))), 2)
 
-    def test_if_only_the_shrunk_run_is_violated_a_printed_command_keeps_the_original(self):
+    def test_a_shrunk_run_that_lacks_a_written_request_does_not_undo_a_fix(self):
         """The corrected node relies on the script's first write, which shrinking has removed."""
         nodes = small_node("""
             if boots: data = {}
@@ -107,9 +107,8 @@ class Folder(Case):
                             network={"latency": "1ms"})
         self.assertNotIn("confirm_original", self.fix(failure, 1))
         (self.folder / "bug").unlink()
-        command = self.fix(failure, 1)["confirm_original"]
-        self.assertFalse((self.folder / "kept").exists())
-        self.command(command.split(" ", 1)[1], 0)
+        self.assertEqual([note["code"] for note in self.fix(failure)["notes"]],
+                         ["shrunk_run_lacks_precondition"])
         self.assertEqual(len(list(self.folder.glob("kept/*"))), 1)
 
     def test_a_run_that_reads_only_an_unwritten_key_holds_once_it_is_fixed(self):

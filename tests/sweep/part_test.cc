@@ -125,7 +125,7 @@ TEST_CASE("an invalid part.json is refused") {
     CHECK_FALSE(read_part(text, "part", problems).has_value());
     CHECK_FALSE(problems.empty());
   };
-  refused("\"format\":7", "\"format\":6");
+  refused("\"format\":8", "\"format\":7");
   refused("\"index\":1", "\"index\":2");
   refused("\"1..40\"", "\"40..1\"");
   refused("[\"network.loss\"]", "[]");

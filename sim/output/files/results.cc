@@ -519,6 +519,13 @@ std::string program_log_in(const std::string& folder) {
   return fs::exists(path, ignored) ? path : "";
 }
 
+// A history is judged after the run, so its violation may lie before the last records, or too early
+// among them to show its causes.
+static bool is_before_last_records(const Story& story, const Recording& recording,
+                                   const RunOutcome& outcome) {
+  return story.at - recording.packed().last_window_start() < outcome.ended - story.at;
+}
+
 RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
                        const ResultDirectory& directory, const std::string& prefix) {
   const RecordingOptions& wanted = options.recording;
@@ -576,12 +583,9 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   }
   if (!wanted.page) return result;
 
-  // A history is judged after the run, so its violation may lie before the last records, or too
-  // early among them to show its causes.
   const Story* story = result.story ? &*result.story : nullptr;
   const bool too_early =
-      exceeds_cap && story != nullptr &&
-      story->at - last.packed().last_window_start() < result.outcome.ended - story->at;
+      exceeds_cap && story != nullptr && is_before_last_records(*story, last, result.outcome);
   if (!too_early || result.diverged || !try_reruns(options, [&] {
         result.page = page_run_around(scenario, demands, story, {}, wanted);
       }))

@@ -1,10 +1,10 @@
-// A moment is all that a view needs to show the same picture again: {event, from, to}, the number of
-// the visited `step`, the records `focus`, `picked` and `request`, and the filters `nodes`, `kinds` and
-// `terms`. An absent filter hides nothing. The address holds the moments of all views; the keys of
-// the second end with "2".
+// A moment is all that a view needs to show the same picture again: {event, from, to}, the number
+// of the visited `step`, the records `focus`, `picked` and `request`, and the filters `nodes`,
+// `kinds` and `terms`. An absent filter hides nothing. The address holds the moments of all views;
+// the keys of the second end with "2".
 
-const NUMBER_KEYS = ["event", "step", "focus", "from", "to", "picked", "request", "side", "byEvents",
-  "messages"];
+const NUMBER_KEYS = ["event", "step", "focus", "from", "to", "picked", "request", "side",
+  "byEvents", "messages"];
 const LIST_KEYS = ["nodes", "kinds", "terms"];
 const keyOfView = (key, view) => (view === 0 ? key : `${key}${view + 1}`);
 

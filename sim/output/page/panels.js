@@ -166,7 +166,7 @@ export function scenesPanel(view) {
     "1.n3 is round 1 of node n3; the higher round wins, and then the higher node. A value is " +
     "chosen once a quorum, usually a majority of the nodes, has accepted it in one ballot."),
   story?.notice && element("p.muted", story.notice),
-  element("div.scenes", view.opening.scenes.map(card))];
+  element("aside.scenes", view.opening.scenes.map(card))];
 }
 
 // A table has a column for each of a few nodes of one algorithm. A field with long values instead

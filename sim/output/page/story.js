@@ -81,7 +81,8 @@ export function opening(run) {
   const attempts = ({ operation }) => run.pathOf(operation).filter((record) =>
     trace.kindOf(record).what === "received" &&
     trace.peer[record] === trace.node[operation.record]);
-  const told = [...clashing, ...scenes.filter((scene) => scene.record >= 0 && scene.kind !== "fault")];
+  const told = [...clashing,
+    ...scenes.filter(({ record, kind }) => record >= 0 && kind !== "fault")];
   const range = padded(Math.min(start, ...near, ...calls), end);
   return {
     scenes,

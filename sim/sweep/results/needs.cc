@@ -42,7 +42,11 @@ std::vector<FaultFamily> needs_of(const ShrinkResult& shrunk) {
   const Scenario& scenario = shrunk.scenario;
   std::set<FaultFamily> needs;
   for (const Fault& each : scenario.faults) needs.insert(properties_of(each.action).family);
-  if (shrunk.outcome.counters.restarts == 0) needs.erase(FaultFamily::restart);
+  if (shrunk.outcome.counters.restarts == 0) {
+    needs.erase(FaultFamily::restart);
+  } else if (!needs.empty()) {
+    needs.insert(FaultFamily::restart);  // A full disk, too, may end a node.
+  }
   needs.erase(FaultFamily::silence);
   if (needs.empty() && !(scenario.faults.empty() && scenario.network.messages.empty()))
     return {FaultFamily::silence};

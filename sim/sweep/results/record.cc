@@ -117,9 +117,11 @@ void write_failures(const LoadedPlan& loaded, SweepTotals& totals,
     if (!is_reproduced || is_shrinking_off || is_cancelled()) continue;
     if (!shrink_failure(kind, loaded, scenario, recorded, options, pool, directory))
       totals.note_divergence(kind.first);
+    // A kind that was split off in vain would be split again and again.
     const auto is_alike = [&](const FailureKind& earlier) { return earlier.is_like(kind); };
     if (kind.symptom.empty() || totals.kinds.size() >= SweepTotals::max_recorded_kinds ||
-        std::ranges::any_of(std::span(totals.kinds).first(i), is_alike))
+        (kind.id != kind.first.failure &&
+         std::ranges::any_of(std::span(totals.kinds).first(i), is_alike)))
       continue;
     if (auto rest = split_by_needs(kind, cause_of(scenario, recorded.outcome), loaded, pool))
       totals.insert(std::move(*rest));

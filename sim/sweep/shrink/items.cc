@@ -19,18 +19,6 @@ ScheduleSize size_of(const Scenario& scenario) {
   return size;
 }
 
-bool drops_or_copies_messages(const Fault& fault) {
-  return fault.action.is<LinkLoss>() || fault.action.is<LinkDuplicate>() ||
-         fault.action.is<LinkReplay>();
-}
-
-bool hits_messages_at_random(const Fault& fault) {
-  if (const auto* delay = fault.action.get_if<LinkDelay>())
-    return delay->add.min() != delay->add.max();
-  if (const auto* loss = fault.action.get_if<LinkLoss>()) return loss->rate < Ratio{1, 1};
-  return fault.action.is<LinkReorder>() || drops_or_copies_messages(fault);
-}
-
 ScheduleItems::ScheduleItems(const Scenario& scenario)
     : scenario_(scenario),
       first_operation_(scenario.faults.size()),

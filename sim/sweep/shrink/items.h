@@ -17,11 +17,6 @@ inline bool has_script(const Scenario& scenario) {
   return scenario.workload && scenario.workload->script;
 }
 
-bool drops_or_copies_messages(const Fault& fault);
-// Whether the fault draws the fate of each message at random. A reader of the scenario then cannot
-// see which messages it hits.
-bool hits_messages_at_random(const Fault& fault);
-
 // Returns the elements whose flag is true. REQUIRES a flag for each element.
 template <class T>
 std::vector<T> kept_items(const std::vector<T>& all, const std::vector<bool>& kept) {

@@ -21,12 +21,9 @@ constexpr std::uint64_t candidate_event_allowance = 20'000;
 // Some histories are a thousand times harder than others, and it is cheaper to try the next one.
 constexpr std::uint64_t checker_step_allowance = 20'000;
 
-// Without the written scenario, this has to guess. A fault counts as a profile's if it is optional,
-// or if it disturbs messages at random from the start of the load.
+// Without the written scenario, this has to guess.
 bool has_only_random_faults(const Scenario& failing, const Scenario* user_scenario, Time start) {
-  const auto looks_random = [&](const Fault& fault) {
-    return fault.optional || (fault.at <= start && hits_messages_at_random(fault));
-  };
+  const auto looks_random = [&](const Fault& fault) { return looks_drawn(fault, start); };
   return failing.has_random_faults &&
          (user_scenario != nullptr ? user_scenario->faults.empty()
                                    : std::ranges::all_of(failing.faults, looks_random));

@@ -316,7 +316,7 @@ class Pages(PageCase):
         program.write_text("import os\nprint(os.getpid(), flush=True)\n" + program.read_text())
         self.show("service.json", "--allow-programs")
         self.assertEqual(self.texts(".states p"), [])
-        self.assertRegex(self.texts(".event code")[0], r" --until \d+ --node \w+$")
+        self.assertRegex(self.texts(".event code")[0], r" --until \d+(ns)? --node \w+$")
         # The runs part at boot, where the server logs its process id.
         self.ballast("diff", "service.json@1", "service.json@2", "--allow-programs", "--html",
                      "d.html", code=1)
@@ -398,7 +398,7 @@ class Steps(PageCase):
             self.browser.next_frame()
             words = shlex.split(self.texts(".event code")[0])
             stop = json.loads(self.ballast(*words[1:5], "--json").stdout)
-            self.assertEqual([stop["time_ns"]] * 2, self.js(
+            self.assertEqual([stop["time"]] * 2, self.js(
                 f"[views[0].time, views[0].opening.scenes[{number - 1}].time]"))
             shown = self.js("""views[0].shownNodes.slice(0, views[0].run.servers)
               .map(({ id }) => views[0].run.trace.lastStep(id, views[0].cursor)?.after ?? null)""")

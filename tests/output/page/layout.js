@@ -8,7 +8,7 @@
     }
   });
 
-  // Only the side panel may scroll down, and only a drawing sideways.
+  // Only a panel may scroll down, and only a drawing sideways.
   const byPanel = new Map();
   const walker = document.createTreeWalker(document.querySelector("main"), NodeFilter.SHOW_TEXT);
   while (walker.nextNode()) {

@@ -24,11 +24,13 @@ def sweep(folder, out, *options, code):
 
 
 def test_most_seeds_begin_from_kept_disks_and_replay_from_nothing(folder):
-    write(folder, [f"if [ -e table ]; then warm=PANIC; else {PREPARE}; fi", "echo ready",
-                   "sleep 1; echo $warm; exec sleep 99"])
-    rows = sweep(folder, "one", "--seeds", "8..11", "--jobs", "1", code=1)
+    """Only after a kept start is the restart the third start."""
+    write(folder, [f"[ -e table ] || {{ {PREPARE}; }}", "[ -e second ] && echo PANIC",
+                   "[ -e first ] && : >second", ": >first; sync; echo ready", "exec sleep 99"],
+          faults=[{"at": "1s", "crash": 1, "for": "100ms"}])
+    rows = sweep(folder, "one", "--seeds", "10..13", "--jobs", "1", code=1)
     assert [row["verdict"] for row in rows] == ["violated", "violated", "held", "violated"]
-    assert sweep(folder, "two", "--seeds", "8..11", "--jobs", "2", code=1) == rows
+    assert sweep(folder, "two", "--seeds", "10..13", "--jobs", "2", code=1) == rows
     failure, = (folder / "one/failures").iterdir()
     done = simulator.ballast("replay", failure, "--allow-programs", code=(0, 1))
     assert rows[0]["fingerprint"] in done.stdout
