@@ -278,9 +278,11 @@ MetricValue no_requests(const Metric& metric) {
 }
 
 std::string why_inexact(const MetricValue& value) {
-  return joined({value.why.empty() ? "nothing that it measures happened in the run" : value.why,
-                 value.advice},
-                "; ");
+  return joined(
+      {value.why.empty() ? "nothing that it measures happened in the run, or only in its warmup"
+                         : value.why,
+       value.advice},
+      "; ");
 }
 
 std::vector<std::string> names_of_metrics(std::span<const Metric> metrics) {

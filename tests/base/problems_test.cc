@@ -66,8 +66,7 @@ TEST_CASE("an option of the command line has a name but no line") {
 TEST_CASE("the marks line up with the text, whatever characters the line contains") {
   Problems problems;
   // A tab, a letter of two bytes and a control character.
-  const std::uint32_t file =
-      problems.add_source("s.json", "\t\"\xC3\xA9\": \x01\"x\"\r\n");
+  const std::uint32_t file = problems.add_source("s.json", "\t\"\xC3\xA9\": \x01\"x\"\r\n");
   problems.add(ErrorCode::wrong_value, {file, 1, 8}, "bad");
   CHECK(listing(problems) ==
         "s.json:1:8: error: bad\n"

@@ -56,14 +56,16 @@ class MeasurementReader {
   MeasuredPoint read_row() {
     MeasuredPoint point;
     std::size_t loads = 0;
+    bool has_value = false;
     for (std::size_t i = 0; i < headings_.size(); ++i) {
       if (table_.cell(i).empty()) continue;
       loads += is_load(headings_[i].name);
+      has_value |= is_metric(headings_[i].name);
       read_cell(i, point);
     }
     if (loads != 1)
       problems_.add(ErrorCode::wrong_value, table_.at(0), "a row needs either clients or load");
-    if (problems_.empty() && point.values.empty())
+    if (!has_value)
       problems_.add(ErrorCode::missing_key, table_.at(0), "the row has no measured value");
     point.label += to_text(point.load);
     return point;

@@ -71,7 +71,9 @@ bool shrink_failure(FailureKind& kind, const LoadedPlan& loaded, const Scenario&
                   shrunk.ended == ShrinkEnd::interrupted ? "" : "; --shrink TIME gives it more");
   }
   if (shrunk.is_complete()) {
-    kind.symptom = symptom_id(cause_of(failing, recorded.outcome));
+    // Only among random faults does chance decide the name of a missed write.
+    const Cause cause = cause_of(failing, recorded.outcome);
+    kind.symptom = failing.has_random_faults ? symptom_id(cause) : failure_id(cause);
     kind.needs = needs_of(shrunk);
   }
   return true;

@@ -138,7 +138,7 @@ class Operations(ApplicationCase):
     @pytest.mark.needs("histories")
     def test_its_history_is_not_that_of_a_bank(self):
         self.play(store(client={"operations": TRANSFER}), 0)
-        self.command_error("check out/history.jsonl", 65, "wrong_value")
+        self.assertEqual(self.command_json("check out/history.jsonl", 2)["operations"], 0)
 
 
 def electing(leader, **keys):
