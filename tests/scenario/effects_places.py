@@ -29,6 +29,7 @@ VALUES = {
     "links_only.keep": [[[1, 2]], [[1, 2, 3]]],
     "flap.between": [[[1, 2], [3, 4, 5]], [1, 2]],
     "links.between": [["east", "west"], ["east", "transit"]],
+    "zone_latency.between": [["east", "east"], ["west", "west"]],
     "between": [["east", "west"], ["east", "north"]],
     "cut.from": [[1, 2, 3], 1], "cut.to": [[4, 5], 4],
     "clock_drift.ppm": [200_000, -200_000],
@@ -240,7 +241,8 @@ def of_network():
     files = "network.round_trips", "network.topology.routers.graphml"
     cut = {"faults": [{"at": "1s", "isolate": 2, "for": "1s"}]}
     ring = merged(STORE, network={"topology": "ring"})
-    zoned = merged(STORE, network={"zones": ZONES, "zone_latency": ZONE_PAIRS})
+    within = {"between": ["west", "west"], "latency": "3ms"}  # Each pair must keep its entry.
+    zoned = merged(STORE, network={"zones": ZONES, "zone_latency": [within, *ZONE_PAIRS]})
     for transport in TRANSPORTS:
         for name, world in (("a full mesh", STORE | cut), ("a ring", ring | cut),
                             ("zones", zoned | cut),
