@@ -78,7 +78,8 @@ bool LineFields::set(Field field, std::string_view text) {
   if (role == start || role == end) {
     const std::optional<TimeStamp> stamp = parse_time_stamp(text);
     if (!stamp || stamp->time <= latest_relative_time) return false;
-    if (old.has_fraction) return true;  // the finer of two dates stays
+    // A line may give one moment twice. Keep the first stamp that has fractions of a second.
+    if (old.has_fraction) return true;
     entry.time = stamp->time;
     entry.has_fraction = stamp->has_fraction;
   } else if (role == status && entry.text != "-") {
