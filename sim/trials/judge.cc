@@ -90,10 +90,9 @@ bool has_refused_kept_disk(const RunOutcome& outcome) {
 JudgedRun run_within_budget(const CellPlan& cell, const RunQuestion& question, RunPlace place,
                             bool is_as_written) {
   RunVariant variant{is_as_written};
-  // A profile makes this choice itself. Without one, the first ten seeds pay for one start only.
-  constexpr std::uint64_t seeds_of_one_start = 10;
-  variant.has_empty_disks = place.seed > seeds_of_one_start && cell.scenario.kept_disks &&
-                            !cell.profile && StartupOdds::starts_from_nothing(place.seed);
+  // A profile makes this choice itself.
+  variant.has_empty_disks =
+      cell.scenario.kept_disks && !cell.profile && StartupOdds::starts_from_nothing(place.seed);
   JudgedRun judged = run_variant(cell, question, place, variant);
   if (has_refused_kept_disk(judged.outcome)) {
     variant.has_empty_disks = true;

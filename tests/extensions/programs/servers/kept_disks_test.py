@@ -36,6 +36,13 @@ def test_most_seeds_begin_from_kept_disks_and_replay_from_nothing(folder):
     assert rows[0]["fingerprint"] in done.stdout
 
 
+def test_a_short_sweep_meets_a_bug_of_the_first_incarnation(folder):
+    write(folder, [f"[ -e table ] || {{ {PREPARE}; is_new=1; }}", "sync; echo ready; sleep 1",
+                   '[ "$is_new" ] && echo PANIC', "exec sleep 99"])
+    rows = sweep(folder, "out", "--seeds", "1..3", code=1)
+    assert [row["verdict"] for row in rows] == ["held", "violated", "held"]
+
+
 def test_a_server_that_cannot_restart_is_not_accused(folder):
     write(folder, ["[ -e table ] && exit 1", PREPARE, "echo ready", "exec sleep 99"])
     assert {row["verdict"] for row in sweep(folder, "out", "--seeds", "1..2", code=0)} == {"held"}
