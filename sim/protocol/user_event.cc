@@ -64,7 +64,7 @@ const UserEventKind user_event_kind;
 
 // Traces write the name of a fact without escapes, and an SDK accepts any name.
 Blob printable_event_name(std::string_view name) {
-  std::string printable = visible(utf8(name));
+  std::string printable = visible(utf8(without_secrets(name)));
   std::ranges::replace_if(
       printable,
       [](char c) { return c == '"' || c == '\\' || static_cast<unsigned char>(c) < ' '; }, '_');
@@ -85,7 +85,10 @@ std::vector<EventField> event_fields_of(const Value& body) {
   } else if (!body.is(Value::Kind::null)) {
     fields.emplace_back("value", body);
   }
-  for (EventField& each : fields) each.json = json_without_secrets(each.json);
+  for (EventField& each : fields) {
+    each.name = without_secrets(each.name);
+    each.json = json_without_secrets(each.json);
+  }
   return fields;
 }
 

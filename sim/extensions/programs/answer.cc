@@ -437,6 +437,7 @@ Hello read_hello(std::string_view line) {
 
   Hello hello;
   object.read_member({"name", {}, {}, true}, &hello.name, read_name);
+  hello.name = shown_name(hello.name);
   object.may_have("summary", hello.summary);
   read_timers(object, hello, r);
   object.may_have("operations", hello.operations);

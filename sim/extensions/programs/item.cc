@@ -32,6 +32,11 @@ bool is_plain_name(std::string_view name) {
   return !name.empty() && name.size() <= 64;
 }
 
+std::string_view shown_name(std::string_view name) {
+  const std::string safe = without_secrets(name);
+  return safe == name ? name : Blob(safe).bytes();
+}
+
 void write_body(JsonWriter& w, std::string_view json) {
   const std::string body = json_without_secrets(json);
   if (!body.starts_with('{')) {
@@ -65,7 +70,7 @@ bool corrupt_body(std::string& body, Corruptible::Of of, std::uint64_t which, st
 
 template <>
 std::string_view Pool<external::Item>::message_name(std::uint32_t slot) const {
-  return (*this)[slot].type;
+  return external::shown_name((*this)[slot].type);
 }
 
 template <>

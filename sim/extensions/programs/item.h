@@ -24,6 +24,9 @@ inline void fold(Fingerprint& f, const Item& item) {
 // Whether traces can show this name of a type, a timer or a program without escaping.
 bool is_plain_name(std::string_view name);
 
+// The program must get its own names back, so a secret in one is hidden only where it is shown.
+std::string_view shown_name(std::string_view name);
+
 // Writes the members of compact JSON into an open object; any other value becomes the member
 // "body".
 void write_body(JsonWriter& w, std::string_view body);

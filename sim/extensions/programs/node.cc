@@ -162,7 +162,7 @@ class ProgramNode final : public Process, public ProgramView {
   }
 
   void fire(std::uint32_t timer, StepContext& context) override {
-    ask(begin_event("timer", context).member("timer", timer_name(timer)), context);
+    ask(begin_event("timer", context).member("timer", algorithm_.timers[timer]), context);
   }
 
   bool stop(StepContext& context) override {
@@ -274,12 +274,14 @@ class ProgramNode final : public Process, public ProgramView {
     // A second flip of the same bit would undo the first.
     pending_damage_.emplace_back(damage).seed += damage_count_++;
   }
-  std::string_view record_name(std::uint64_t index) const override { return journal_[index].type; }
+  std::string_view record_name(std::uint64_t index) const override {
+    return shown_name(journal_[index].type);
+  }
   std::string_view write_kind(std::uint64_t index) const override {
-    return is_hosted_ ? write_kind_of(journal_[index]) : record_name(index);
+    return is_hosted_ ? shown_name(write_kind_of(journal_[index])) : record_name(index);
   }
   std::string_view written_file(std::uint64_t index) const override {
-    return is_hosted_ ? file_written_by(journal_[index]) : "";
+    return is_hosted_ ? shown_name(file_written_by(journal_[index])) : "";
   }
   void write_record(std::uint64_t index, JsonWriter& w) const override {
     const Item& record = journal_[index];
@@ -294,7 +296,7 @@ class ProgramNode final : public Process, public ProgramView {
     return static_cast<std::uint32_t>(algorithm_.timers.size());
   }
   std::string_view timer_name(std::uint32_t timer) const override {
-    return algorithm_.timers[timer];
+    return shown_name(algorithm_.timers[timer]);
   }
   std::uint64_t state_digest() const override { return digest(state_); }
   void write_state(JsonWriter& w) const override { write_body(w, state_); }
