@@ -1,13 +1,14 @@
-// Splits a line of CSV, as RFC 4180 defines it.
+// Splits a row of CSV, as RFC 4180 defines it.
 #pragma once
 
+#include <string>
 #include <string_view>
 #include <vector>
 
 namespace ballast {
 
-// The cells refer to the line, and have no blanks or quotes around them. A quote within a cell
-// stays doubled. Returns false if the line ends within quotes.
-bool split_cells(std::string_view line, char separator, std::vector<std::string_view>& cells);
+// The cells have no blanks or quotes around them. A quote is plain text unless it encloses its
+// cell. Returns false if the row ends within quotes, and then gives only the cells before those.
+bool split_cells(std::string_view row, char separator, std::vector<std::string>& cells);
 
 }  // namespace ballast

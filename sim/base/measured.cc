@@ -84,7 +84,7 @@ Date take_date(Scanner& text) {
   return {text.number(4, last_year, "-/"), text.number(2, 12, "-/"), text.number(2, 31, "Tt ")};
 }
 
-std::optional<TimeStamp> parse_date(std::string_view whole) {
+std::optional<TimeStamp> parse_calendar_date(std::string_view whole) {
   constexpr int first_year = 1974;  // An earlier time would pass for a relative one.
   Scanner text(whole);
   const Date date = take_date(text);
@@ -107,6 +107,13 @@ std::optional<TimeStamp> parse_date(std::string_view whole) {
   return TimeStamp{Duration{(minutes * 60 + seconds) * 1'000'000'000} +
                        parse_measured(fraction, "s").value_or(Duration{}),
                    has_fraction};
+}
+
+// Takes only a time between 2001 and 2065.
+std::optional<TimeStamp> parse_since_1970(std::string_view text, std::string_view unit) {
+  constexpr Duration earliest{1'000'000'000'000'000'000}, latest{3'000'000'000'000'000'000};
+  const std::optional<Duration> time = parse_measured(text, unit);
+  return time >= earliest && time <= latest ? parse_time_stamp(text, unit) : std::nullopt;
 }
 
 }  // namespace
@@ -150,7 +157,7 @@ std::optional<Duration> parse_measured(std::string_view whole, std::string_view 
 }
 
 std::optional<TimeStamp> parse_time_stamp(std::string_view text, std::string_view unit) {
-  if (text.contains(':')) return parse_date(text);
+  if (text.contains(':')) return parse_calendar_date(text);
   if (const std::optional<Duration> time = parse_measured(text, unit)) {
     if (*time <= latest_relative_time) return TimeStamp{*time};
     // A spreadsheet rounds a long number to a form such as 1.73832E+12.
@@ -158,12 +165,13 @@ std::optional<TimeStamp> parse_time_stamp(std::string_view text, std::string_vie
     if (text.find_first_of("eE") <= digits_of_seconds) return std::nullopt;
     return TimeStamp{*time, unit != "s" || text.find_first_not_of(decimal_digits) != text.npos};
   }
-  // At most one of the units leads to a time between 2001 and 2065.
-  constexpr Duration earliest{1'000'000'000'000'000'000}, latest{3'000'000'000'000'000'000};
+  return unit.empty() ? parse_since_1970(text, "s") : std::nullopt;
+}
+
+std::optional<TimeStamp> parse_date(std::string_view text) {
+  if (text.contains(':')) return parse_calendar_date(text);
   for (const MeasuredUnit& each : measured_units) {
-    const std::optional<Duration> time = parse_measured(text, each.name);
-    if (unit.empty() && time >= earliest && time <= latest)
-      return parse_time_stamp(text, each.name);
+    if (const std::optional<TimeStamp> stamp = parse_since_1970(text, each.name)) return stamp;
   }
   return std::nullopt;
 }

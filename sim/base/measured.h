@@ -25,7 +25,10 @@ struct TimeStamp {
 
 // Takes a date such as 2025-01-31T12:00:00.25+01:00, 2025/01/31 12:00:00,250 UTC or
 // 31/Jan/2025:12:00:00 -0700; the default zone is UTC. Also takes all that parse_measured() takes.
-// Without a unit, a bare number must be a time of this century, whose size tells its unit.
+// Without a unit, a bare number must be the seconds since 1970 of a date in this century.
 std::optional<TimeStamp> parse_time_stamp(std::string_view text, std::string_view unit = {});
+// Does the same for a text that is known to be a date. A bare number may then count in any unit,
+// because only one leads to this century.
+std::optional<TimeStamp> parse_date(std::string_view text);
 
 }  // namespace ballast

@@ -1,6 +1,7 @@
 #include "sim/scenario/recording_lines.h"
 
 #include <algorithm>
+#include <filesystem>
 
 #include "sim/base/measured.h"
 #include "sim/base/read.h"
@@ -30,6 +31,7 @@ std::string file_without_columns(const std::string& name) {
 RecordingLines::RecordingLines(const std::string& name, Problems& problems,
                                std::vector<Note>& notes, std::optional<std::string_view> text)
     : path_(file_without_columns(name)),
+      text_(text),
       reader_(text ? LineReader(path_, std::string(*text)) : LineReader(path_)),
       name_(path_.substr(path_.rfind('/') + 1)),
       problems_(problems),
@@ -96,8 +98,22 @@ void RecordingLines::allow_roles(std::span<const std::string_view> roles) {
 }
 
 std::string RecordingLines::advice_to_name(const std::string& words) const {
-  return formatted("name the file as {}, with one of the units s, ms, us and ns",
-                   in_quotes(name_ + "#" + words));
+  if (!first_rows_) first_rows_ = read_first_rows();
+  return formatted("name the file as {}, with one of the units s, ms, us and ns{}",
+                   in_quotes(name_ + "#" + words), *first_rows_);
+}
+
+std::string RecordingLines::read_first_rows() const {
+  // A pipe cannot be read again.
+  if (std::error_code error; !text_ && !std::filesystem::is_regular_file(path_, error)) return {};
+  constexpr std::uint32_t most_lines = 20;
+  Problems ignored;
+  std::vector<Note> notes;
+  RecordingLines again(path_, ignored, notes, text_);
+  while (again.next() && again.at().line <= most_lines) {
+    if (Table table(again); !table.is_title()) return table.first_rows();
+  }
+  return {};
 }
 
 std::optional<Value> RecordingLines::json() {

@@ -50,6 +50,7 @@ class RecordingLines final : public RecordingFile {
   // Whether the user has named a column, and not only a unit.
   bool has_named_columns() const;
   // Returns the advice to append `words`, such as "service=took:ms", to the name of the file.
+  // It ends with the first rows, so that the user can choose the words.
   std::string advice_to_name(const std::string& words) const;
 
   // Why the file could not be read to its end, or empty.
@@ -58,7 +59,10 @@ class RecordingLines final : public RecordingFile {
   void note(NoteCode code, const std::string& before, const std::string& after);
 
  private:
+  std::string read_first_rows() const;
+
   std::string path_;
+  std::optional<std::string_view> text_;
   LineReader reader_;
   std::string name_;
   std::vector<NamedColumn> columns_;
@@ -66,6 +70,7 @@ class RecordingLines final : public RecordingFile {
   std::vector<Note>& notes_;
   std::string_view line_;
   Position at_;
+  mutable std::optional<std::string> first_rows_;
 };
 
 }  // namespace ballast

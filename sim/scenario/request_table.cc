@@ -4,89 +4,11 @@
 
 #include "sim/base/measured.h"
 #include "sim/base/text.h"
+#include "sim/scenario/request_formats.h"
 #include "sim/scenario/table.h"
 
 namespace ballast {
 namespace {
-
-// All names of columns are plain headings; see table.h.
-struct RequestFormat {
-  std::string_view marks = {};  // A table with all of these columns has the format.
-  std::string_view at = "at";
-  bool is_at_end = false;  // The time is that of the answer.
-  std::string_view service = "service";
-  std::string_view unit = {};
-  std::string_view uri = {};
-  std::string_view method = {};
-  std::string_view client = {};
-  std::string_view server = "server";
-  bool is_of_proxy = false;  // A row without a server's time is then the proxy's own answer.
-  std::string_view status = {};
-  // Only the rows in which this column has this value are requests.
-  std::string_view kind = {};
-  std::string_view kind_of_requests = {};
-};
-
-constexpr RequestFormat request_formats[] = {
-    // JMeter's CSV. Its default properties set sampleresult.timestamp.start.
-    {.marks = "timestamp elapsed label",
-     .at = "timestamp",
-     .service = "elapsed",
-     .unit = "ms",
-     .uri = "label",
-     .status = "responsecode"},
-    // k6 run --out csv
-    {.marks = "metric_name timestamp metric_value",
-     .at = "timestamp",
-     .is_at_end = true,
-     .service = "metric_value",
-     .unit = "ms",
-     .uri = "name",
-     .method = "method",
-     .status = "status",
-     .kind = "metric_name",
-     .kind_of_requests = "http_req_duration"},
-    // k6 run --out json
-    {.marks = "metric type data_time data_value",
-     .at = "data_time",
-     .is_at_end = true,
-     .service = "data_value",
-     .unit = "ms",
-     .uri = "data_tags_name",
-     .method = "data_tags_method",
-     .status = "data_tags_status",
-     .kind = "metric",
-     .kind_of_requests = "http_req_duration"},
-    // vegeta encode
-    {.marks = "seq code timestamp latency",
-     .at = "timestamp",
-     .service = "latency",
-     .unit = "ns",
-     .uri = "url",
-     .method = "method",
-     .status = "code"},
-    // Caddy, with the default duration_format.
-    {.marks = "ts msg request_uri duration",
-     .at = "ts",
-     .is_at_end = true,
-     .service = "duration",
-     .unit = "s",
-     .uri = "request_uri",
-     .method = "request_method",
-     .client = "request_remote_ip",
-     .kind = "msg",
-     .kind_of_requests = "handled request"},
-    // Traefik, with format json.
-    {.marks = "startutc duration downstreamstatus",
-     .at = "startutc",
-     .service = "originduration",
-     .unit = "ns",
-     .uri = "requestpath",
-     .method = "requestmethod",
-     .client = "clienthost",
-     .server = "serviceaddr",
-     .is_of_proxy = true,
-     .status = "downstreamstatus"}};
 
 constexpr RequestFormat own_format;
 
@@ -101,9 +23,9 @@ bool is_row_of_vegeta(std::string_view line) {
 }
 
 const RequestFormat* format_of(const Table& table) {
-  for (const RequestFormat& format : request_formats) {
+  for (const RequestFormat& format : request_formats()) {
     std::string_view marks = format.marks;
-    bool has_all = true;
+    bool has_all = !marks.empty();
     while (has_all && !marks.empty()) has_all = table.find(take_until(marks, ' ')).has_value();
     if (has_all) return &format;
   }
@@ -204,7 +126,11 @@ class RequestTable {
     // A load tool gives a request without an answer the status 0, and JMeter a text.
     if (cell(status_) == "0" || cell(status_).starts_with("Non HTTP")) each.response.reset();
     each.is_error = cell(status_).starts_with('5');
-    each.is_own_answer = format_.is_of_proxy && each.response <= Duration{};
+    if (format_.is_of_proxy && is_status_without_answer(cell(status_))) {
+      each.response.reset();
+    } else {
+      each.is_own_answer = format_.is_of_proxy && each.response <= Duration{};
+    }
     each.server = cell(server_);
     each.method = cell(method_);
     each.client = cell(client_);
@@ -213,15 +139,17 @@ class RequestTable {
   }
 
   void read_time(LoggedRequest& each) {
-    if (const auto stamp = parse_time_stamp(table_.number(at_->index), at_->unit)) {
+    const std::string text = table_.number(at_->index);
+    const bool is_date = &format_ != &own_format && !is_named("at") && at_->unit.empty();
+    if (const auto stamp = is_date ? parse_date(text) : parse_time_stamp(text, at_->unit)) {
       each.stamp = stamp->time;
       each.has_fraction = stamp->has_fraction;
       return;
     }
     table_.wrong(at_->index,
-                 "a duration such as \"250ms\", a number since 1970, or a time such as "
+                 "a duration such as \"250ms\", seconds since 1970, or a time such as "
                  "2025-01-31T12:00:00.250Z; for other numbers, " +
-                     file_.advice_to_name(formatted("at={}:s", table_.headings()[at_->index])));
+                     file_.advice_to_name(formatted("at={}:ms", table_.headings()[at_->index])));
   }
 
   RecordingLines& file_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 #include <set>
 
 #include "sim/base/embedded.h"
@@ -23,10 +24,14 @@ constexpr std::string_view headings_of_pings[] = {"rtt", "rtt_avg", "avg_rtt", "
 constexpr std::string_view headings_of_other_times[] = {"round_trip", "rtt_median", "median", "p50",
                                                         "mean",       "latency",    "ping",   "ms"};
 
+bool is_unmeasured(std::string_view cell) {
+  constexpr std::string_view unmeasured[] = {"", "-", "-1", "null", "nan", "n/a"};
+  return std::ranges::contains(unmeasured, lower(cell));
+}
+
 // Nothing if the time was not measured, or is wrong.
 std::optional<Duration> round_trip_in(Table& table, const Column& column) {
-  constexpr std::string_view unmeasured[] = {"", "-", "-1", "null", "nan", "n/a"};
-  if (std::ranges::contains(unmeasured, lower(table.cell(column.index)))) return {};
+  if (is_unmeasured(table.cell(column.index))) return {};
   const std::optional<Duration> time = table.duration(column, "rtt");
   if (time > longest_delay) table.wrong(column.index, "a round trip of at most a day");
   return time > longest_delay ? std::nullopt : time;
@@ -122,14 +127,28 @@ RoundTrips read_matrix(RecordingLines& file, Table& table) {
   return matrix;
 }
 
-RoundTrips read_either_form(RecordingLines& file) {
+// Whether the present line has only names after its first cell. A title may have commas too, so
+// only such a line below it shows that it is one.
+bool has_only_names(RecordingLines& file) {
+  const Table table(file);
+  const auto is_name = [](const std::string& cell) {
+    return !is_unmeasured(cell) && !std::string_view("0123456789+-.,#").contains(cell.front());
+  };
+  return !table.is_title() && std::ranges::all_of(table.headings() | std::views::drop(1), is_name);
+}
+
+// `ahead` reads the same text.
+RoundTrips read_either_form(RecordingLines& file, RecordingLines& ahead) {
+  ahead.next();
   while (file.next()) {
+    const bool has_next_line = ahead.next();
     Table table(file);
     if (table.is_title()) continue;
     const std::optional<Column> from = table.column_for("from", headings_of_senders);
     const std::optional<Column> to = table.column_for("to", headings_of_receivers);
     if (from && to) return read_pings(file, table, *from, *to);
-    return table.is_json() ? RoundTrips{} : read_matrix(file, table);
+    if (table.is_json()) return {};
+    if (!has_next_line || !has_only_names(ahead)) return read_matrix(file, table);
   }
   return {};
 }
@@ -155,7 +174,9 @@ std::optional<RoundTrips> read_round_trips(std::string_view text, const std::str
   const std::size_t problems_before = problems.count();
   RecordingLines file(name, problems, notes, text);
   file.allow_roles(std::array<std::string_view, 3>{"from", "to", "rtt"});
-  RoundTrips matrix = read_either_form(file);
+  Problems ignored;
+  RecordingLines ahead(name, ignored, notes, text);
+  RoundTrips matrix = read_either_form(file, ahead);
   if (matrix.places.empty() && problems.count() == problems_before) {
     problems.add(ErrorCode::syntax, file.at(),
                  "expected a header such as \"from,east,west\", and a line for each zone");

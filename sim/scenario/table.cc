@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sim/base/csv.h"
+#include "sim/base/escape.h"
 #include "sim/base/measured.h"
 #include "sim/base/text.h"
 #include "sim/scenario/json.h"
@@ -16,15 +17,15 @@ constexpr std::size_t max_lines_of_row = 100;
 constexpr std::size_t whole_row = ~std::size_t{0};
 
 char separator_of(std::string_view line) {
-  std::vector<std::string_view> cells;
+  std::vector<std::string> cells;
   return std::ranges::max({',', ';', '\t'}, {}, [&](char separator) {
     split_cells(line, separator, cells);
     return cells.size();
   });
 }
 
-bool is_blank(const std::vector<std::string_view>& cells) {
-  return std::ranges::all_of(cells, &std::string_view::empty);
+bool is_blank(const std::vector<std::string>& cells) {
+  return std::ranges::all_of(cells, &std::string::empty);
 }
 
 }  // namespace
@@ -41,18 +42,19 @@ std::string plain_heading(std::string_view heading) {
 
 Table::Table(RecordingLines& file, std::string_view headings) : file_(file) {
   Problems ignored;
-  if (file.line().starts_with('{')) object_ = parse_limited_json(file.line(), "", ignored);
-  is_json_ = object_.has_value();
+  const std::optional<Value> object =
+      file.line().starts_with('{') ? parse_limited_json(file.line(), "", ignored) : std::nullopt;
+  is_json_ = object.has_value();
   is_at_first_row_ = is_json_ || !headings.empty();
   if (is_json_) {
-    add_members(*object_, "");
+    add_members(*object, "");
     return;
   }
   if (headings.empty()) separator_ = separator_of(file.line());
   split_cells(headings.empty() ? file.line() : headings, separator_, cells_);
   while (!cells_.empty() && cells_.back().empty()) cells_.pop_back();
   cells_.resize(std::min(cells_.size(), max_columns));
-  for (const std::string_view each : cells_) add_heading(std::string(each));
+  for (const std::string& each : cells_) add_heading(each);
 }
 
 void Table::add_heading(std::string heading) {
@@ -117,10 +119,10 @@ bool Table::read_object() {
   cells_.assign(std::max<std::size_t>(headings_.size(), 1), {});
   if (file_.line().starts_with('#')) return false;
   Problems ignored;
-  object_ = parse_limited_json(file_.line(), "", ignored);
-  if (object_ && object_->is(Value::Kind::object)) {
-    add_members(*object_, "");
-    return !object_->children.empty();
+  const std::optional<Value> object = parse_limited_json(file_.line(), "", ignored);
+  if (object && object->is(Value::Kind::object)) {
+    add_members(*object, "");
+    return !object->children.empty();
   }
   if (is_log_) {
     ++skipped_lines_;
@@ -147,14 +149,14 @@ bool Table::read_cells() {
   const Position first_line = file_.at();
   bool is_closed = split_cells(file_.line(), separator_, cells_);
   if (is_comment()) return false;
-  if (!is_closed) joined_lines_ = file_.line();
+  std::string row(is_closed ? "" : file_.line());  // A quoted cell may hold line breaks.
   for (std::size_t lines = 1; !is_closed && lines < max_lines_of_row && file_.next_of_any_kind();
        ++lines)
-    is_closed = split_cells(joined_lines_.append("\n").append(file_.line()), separator_, cells_);
+    is_closed = split_cells(row.append("\n").append(file_.line()), separator_, cells_);
   // A stray quote in a later row does not close the cell.
   is_closed &= std::ranges::none_of(
       cells_, [](std::string_view cell) { return cell.starts_with('"') && cell.contains('\n'); });
-  if (is_blank(cells_)) return false;
+  if (is_closed && is_blank(cells_)) return false;
   while (cells_.size() > headings_.size() && cells_.back().empty()) cells_.pop_back();
   if (is_closed && cells_.size() == headings_.size()) return true;
   if (reported_.emplace(whole_row, "").second) {
@@ -202,6 +204,23 @@ std::optional<Duration> Table::duration(const Column& column, std::string_view r
                                                         column.unit));
   }
   return std::nullopt;
+}
+
+std::string Table::first_rows() {
+  constexpr std::size_t shown_rows = 2, shown_columns = 12;
+  const std::size_t columns = std::min(headings_.size(), shown_columns);
+  std::vector<std::string> rows{joined({headings_.data(), headings_.data() + columns}, " | ")};
+  bool has_number = false;
+  while (rows.size() <= shown_rows && next()) {
+    std::vector<std::string> shown;
+    for (std::size_t i = 0; i < columns; ++i) {
+      const bool is_number = parse_time_stamp(number(i), "ns").has_value();
+      shown.push_back(is_number ? cells_[i] : "...");
+      has_number |= is_number && !parse_time_stamp(headings_[i], "ns");
+    }
+    rows.push_back(joined(shown, " | "));
+  }
+  return has_number ? "; the file begins with " + visible(joined(rows, ", then ")) : "";
 }
 
 // The column is rough, because it does not count the blanks and quotes around cells.

@@ -55,6 +55,9 @@ class Table {
   std::string number(std::size_t index);
   // Reports a cell that is no duration, and one whose unit is unknown.
   std::optional<Duration> duration(const Column& column, std::string_view role);
+  // Reads the first rows, and returns words that quote them. A file that is no table of
+  // measurements may be private, so they show only numbers and times, and nothing without those.
+  std::string first_rows();
   Position at(std::size_t index) const;
   // Reports the present cell, unless its column has had this mistake before.
   void wrong(std::size_t index, std::string_view expected);
@@ -76,9 +79,7 @@ class Table {
   std::vector<std::string> headings_;
   std::vector<std::string> plain_headings_;
   std::map<std::string, std::size_t> places_;  // A key is a heading, as written or plain.
-  std::vector<std::string_view> cells_;
-  std::string joined_lines_;     // A quoted cell may hold line breaks.
-  std::optional<Value> object_;  // This holds the cells of a row of JSON.
+  std::vector<std::string> cells_;
   std::set<std::pair<std::size_t, std::string>> reported_;
 };
 

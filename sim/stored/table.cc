@@ -6,27 +6,28 @@
 namespace ballast::stored {
 namespace {
 
-// split_cells() leaves the quotes within a cell doubled, so they need no escaping.
 std::string line_of(const Value& row, std::string Value::* part) {
   std::string line;
-  for (const Value& cell : row.children) line += (line.empty() ? "\"" : ",\"") + cell.*part + "\"";
+  for (const Value& cell : row.children) {
+    line += line.empty() ? "\"" : ",\"";
+    for (const char c : cell.*part) line.append(c == '"' ? 2 : 1, c);
+    line += '"';
+  }
   return line + "\n";
 }
 
 }  // namespace
 
 Value rows_of_table(std::string_view text) {
-  std::vector<std::string_view> header;
+  std::vector<std::string> header;
   split_cells(take_line(text), ',', header);
   Value rows{Value::Kind::array};
-  for (std::vector<std::string_view> line; !text.empty();) {
+  for (std::vector<std::string> line; !text.empty();) {
     split_cells(take_line(text), ',', line);
     line.resize(header.size());
     Value& row = rows.children.emplace_back(Value{Value::Kind::object});
     for (std::size_t i = 0; i < line.size(); ++i) {
-      row.children.push_back({.kind = Value::Kind::string,
-                              .text = std::string(line[i]),
-                              .key = std::string(header[i])});
+      row.children.push_back({.kind = Value::Kind::string, .text = line[i], .key = header[i]});
     }
   }
   return rows;

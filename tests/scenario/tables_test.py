@@ -12,7 +12,7 @@ import simulator
 START = datetime.datetime(2025, 1, 31, 12, tzinfo=datetime.timezone.utc)
 EPOCH_MS = int(START.timestamp()) * 1000
 NANOSECONDS = {"ns": 1, "us": 10**3, "ms": 10**6, "s": 10**9}
-KEYS = ["/a", "#general", "x, y", "b;c", "café"]
+KEYS = ["/a", "#general", "x, y", "b;c", "café", 'say "hi"']
 
 
 def nanoseconds(text):
@@ -52,7 +52,8 @@ def saved(rows, draw):
     point = "," if separator == ";" else "."
     at_heading, at = draw.choice([
         ("at", lambda us: f"{us}us"), ("At (ms)", lambda us: str(us // 1000)),
-        ("AT", lambda us: str(EPOCH_MS + us // 1000)),
+        ("AT_MS", lambda us: str(EPOCH_MS + us // 1000)),
+        ("AT", lambda us: f"{EPOCH_MS / 1000 + us / 1e6:.4f}".replace(".", point)),
         (" at ", lambda us: date_of(us).isoformat(timespec="milliseconds")),
         ("at", lambda us: date_of(us).strftime(f"%Y/%m/%d %H:%M:%S{point}%f UTC"))])
     service_heading, service = draw.choice([
@@ -133,18 +134,66 @@ def test_the_error_for_a_missing_unit_has_the_words_that_mend_it(folder):
     assert played(folder, log, name) == REQUESTS
 
 
+def test_an_error_shows_the_first_rows_without_their_texts(folder):
+    error, = errors(folder, "Load test\nstarted,took,user\n0.5,18.4,ann\n0.7,25,bob\n0.9,77,eve\n")
+    assert all(each in error["message"] for each in ("took | user", "0.5 | 18.4", "0.7 | 25"))
+    assert "ann" not in error["message"] and "77" not in error["message"]
+    error, = errors(folder, "login,hunter2\nadmin,xyzzy\n")
+    assert "hunter2" not in error["message"]
+
+
+PROXIES = {
+    "caddy": lambda second, status, server, ms: json.dumps({
+        "ts": EPOCH_MS / 1000 + second + ms / 1000, "msg": "handled request", "status": status,
+        "request": {"uri": "/a"}, "duration": ms / 1000 if server else 0}),
+    "traefik": lambda second, status, server, ms: json.dumps({
+        "StartUTC": iso(second * 10**6), "Duration": 10**9, "DownstreamStatus": status,
+        "OriginDuration": ms * 10**6 if server else 0, "RequestPath": "/a"}),
+    "traefik common": lambda second, status, server, ms: (
+        f'10.0.0.9 - - [31/Jan/2025:12:00:0{second} +0000] "GET /a HTTP/1.1" {status} 0 "-" "-" '
+        f'{second} "r@file" "{server or "-"}" {ms}ms')}
+
+
+@pytest.mark.needs("proxies")
+@pytest.mark.parametrize("proxy", PROXIES)
+def test_a_proxys_own_answer_is_no_time_of_a_server(proxy, folder):
+    server = "http://10.0.0.1:80"
+    lines = [(0, 200, server, 125), (1, 504, server, 875), (2, 404, None, 1)]
+    scenario_for(folder, "".join(PROXIES[proxy](*each) + "\n" for each in lines), "r.txt")
+    simulator.ballast("run", "s.json", "--trace", "none", "--out", "out", code=(0, 2))
+    workload = json.loads((folder / "out/scenario.resolved.json").read_text())["workload"]
+    requests = workload["arrivals"]["replay"]["requests"]
+    assert [each.get("service") for each in requests] == ["125ms", None]
+
+
+@pytest.mark.parametrize("title", ["Round trips, in May", "Round trips, in ms, May", "a;b"])
+def test_a_title_above_a_matrix_may_have_separators(title, folder):
+    (folder / "s.json").write_text(json.dumps({
+        "nodes": {"e": {"algorithm": "endpoint", "count": 2}},
+        "network": {"round_trips": "r.csv",
+                    "zones": [{"name": "east", "nodes": [1]}, {"name": "west", "nodes": [2]}]}}))
+    resolved = []
+    for above in ("", title + "\n"):
+        (folder / "r.csv").write_text(above + "from,east,west\neast,1,60\nwest,62,1\n")
+        simulator.ballast("run", "s.json", "--trace", "none", "--out", "out", code=(0, 2))
+        resolved.append(json.loads((folder / "out/scenario.resolved.json").read_text())["network"])
+    assert resolved[0] == resolved[1]
+
+
 @pytest.mark.parametrize("text, code", [
     ("at,service\n" + "1s,40\n" * 200, "wrong_value"),
     ("at,service\n" + "1s\n" * 200, "syntax"),
     ("at\tservice_ms\n1s\t1,250\n", "wrong_value"),
     ("at;service_ms\n1s;1.250\n", "wrong_value"),
     ("at\n172800000000000\n", "wrong_value"),
-    ("at\n1.73832E+12\n", "wrong_value"),
+    # A monotonic clock after 20 days of uptime looks like microseconds since 1970.
+    ("at\n1728000000000000\n", "wrong_value"),
+    ("at_ms\n1.73832E+12\n", "wrong_value"),
     ("at,service\n0s,1ms\n#N/A,2ms\n", "wrong_value"),
     ('at\tkey\n0s\t"a\n1s\t5" disk\n', "syntax"),
     ("at\n2025-02-31T12:00:00Z\n", "wrong_value"),
     ("at,At\n1s,2s\n", "duplicate"),
-    ("at,service\n1s,4ms\n".encode("utf-16"), "syntax")], ids=range(11))
+    ("at,service\n1s,4ms\n".encode("utf-16"), "syntax")], ids=range(12))
 def test_one_mistake_is_one_error(text, code, folder):
     assert [each["code"] for each in errors(folder, text)] == [code]
 

@@ -5,6 +5,7 @@
 
 #include "sim/base/measured.h"
 #include "sim/base/text.h"
+#include "sim/scenario/request_formats.h"
 
 namespace ballast::logs {
 namespace {
@@ -24,6 +25,7 @@ constexpr std::pair<Field, std::string_view> names[] = {
     {{queued, "ms"}, " %Tw "},
     {{connecting, "ms"}, " %Tc "},
     {{milliseconds, "ms"}, " %ms "},
+    {{further}, " further_fields "},
     {{status}, " status status_code response response_code response_status %ST "},
     {{request}, " request %r "},
     {{method}, " method request_method http_method %HM "},
@@ -46,6 +48,32 @@ std::string_view target_of(std::string_view request) {
   return target.substr(std::min(target.find('/', scheme + 3), target.size()));
 }
 
+struct NginxField {
+  std::string_view name;
+  std::string_view value;
+};
+
+// Takes VALUE or NAME=VALUE, with or without quotes. Of the list that several tries leave, such as
+// "0.001, 0.020", only the last counts.
+NginxField take_field(std::string_view& rest) {
+  NginxField field;
+  const std::size_t mark = rest.find_first_of("=\" ");
+  if (mark != std::string_view::npos && rest[mark] == '=') field.name = take_until(rest, '=');
+  if (rest.starts_with('"')) {
+    rest.remove_prefix(1);
+    field.value = take_until(rest, '"');
+    field.value.remove_prefix(field.value.rfind(' ') + 1);
+    take_until(rest, ' ');
+    return field;
+  }
+  field.value = take_until(rest, ' ');
+  while (field.value.ends_with(',') || rest.starts_with(": ")) {
+    if (rest.starts_with(": ")) rest.remove_prefix(2);
+    field.value = take_until(rest, ' ');
+  }
+  return field;
+}
+
 }  // namespace
 
 Field field_named(std::string_view name, bool is_of_envoy) {
@@ -65,6 +93,7 @@ Field field_named(std::string_view name, bool is_of_envoy) {
 
 bool LineFields::set(Field field, std::string_view text) {
   const Role role = field.role;
+  if (role == further) return set_further_fields(text);
   if (text.size() > 1 && text.starts_with('"') && text.ends_with('"'))
     text = text.substr(1, text.size() - 2);
   if (role == upstream || role == server) {
@@ -76,8 +105,8 @@ bool LineFields::set(Field field, std::string_view text) {
   Entry entry{.text = text.empty() || text == "-1" ? "-" : text, .name = field.name};
   Entry& old = entries_[static_cast<std::size_t>(role)];
   if (role == start || role == end) {
-    const std::optional<TimeStamp> stamp = parse_time_stamp(text);
-    if (!stamp || stamp->time <= latest_relative_time) return false;
+    const std::optional<TimeStamp> stamp = parse_date(text);
+    if (!stamp) return false;
     // A line may give one moment twice. Keep the first stamp that has fractions of a second.
     if (old.has_fraction) return true;
     entry.time = stamp->time;
@@ -94,6 +123,26 @@ bool LineFields::set(Field field, std::string_view text) {
     return false;
   }
   old = entry;
+  return true;
+}
+
+// BYTES "REFERRER" "AGENT" FIELDS. nginx's fields without names are known by their form. The
+// request's time comes first, and the upstream's last.
+bool LineFields::set_further_fields(std::string_view rest) {
+  take_until(rest, ' ');
+  for (int i = 0; i < 2 && rest.starts_with('"'); ++i) take_field(rest);
+  while (!rest.empty()) {
+    const auto [name, value] = take_field(rest);
+    const bool is_time = value.size() > 4 && value.find('.') == value.size() - 4;
+    if (is_time && set({end}, value)) continue;  // $msec
+    if ((name.empty() || name == "ua") && is_server_address(value)) {
+      set({server}, value);
+    } else if (!name.empty()) {
+      if (const Field field = field_named(name); field.role != further) set(field, value);
+    } else if (is_time || value.ends_with("ms")) {
+      set({has(total) ? upstream : total, "s"}, value);
+    }
+  }
   return true;
 }
 
@@ -115,9 +164,8 @@ void LineFields::add_times(LoggedRequest& out) const {
     out.forwarded = Duration{} - out.response.value_or(Duration{});
     out.arrival = at(total).time ? Duration{} - length(total) : out.forwarded;
   }
-  const std::string_view code = text(status);
   const bool is_unanswered = has(connecting) ? text(connecting) == "-" || text(upstream) == "-"
-                                             : code == "499" || code == "502" || code == "504";
+                                             : is_status_without_answer(text(status));
   if (is_unanswered) out.response.reset();
 }
 

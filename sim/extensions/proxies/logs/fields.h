@@ -20,6 +20,7 @@ enum class Role : std::uint8_t {
   connecting,
   milliseconds,  // belong to `start`
   port,          // of the client
+  further,       // all that follows the status in a line of nginx
   status,
   request,  // as in GET /a?b HTTP/1.1
   method,
@@ -63,6 +64,7 @@ class LineFields {
   };
   const Entry& at(Role role) const { return entries_[static_cast<std::size_t>(role)]; }
   std::string_view text(Role role) const { return at(role).text; }
+  bool set_further_fields(std::string_view rest);
   void add_times(LoggedRequest& out) const;
 
   std::string_view unit_;

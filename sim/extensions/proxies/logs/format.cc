@@ -96,7 +96,16 @@ std::optional<LoggedRequest> LogFormat::match(std::size_t part, std::string_view
   return {};
 }
 
+bool LogFormat::has_literals(std::string_view line) const {
+  return std::ranges::all_of(parts_, [&](const Part& part) {
+    const std::size_t at = line.find(part.then);
+    if (at != line.npos) line.remove_prefix(at + part.then.size());
+    return at != line.npos;
+  });
+}
+
 std::optional<LoggedRequest> LogFormat::read(std::string_view line, std::string_view unit) const {
+  if (!has_literals(line)) return {};
   for (int tries = max_tries; !line.empty() && tries > 0; take_until(line, ' ')) {
     if (!line.starts_with(opening_)) continue;
     if (auto found = match(0, line.substr(opening_.size()), LineFields(unit), tries)) return found;

@@ -26,6 +26,8 @@ class LogFormat {
   void add(std::string_view name, bool is_of_envoy = false);
   void take_envoy(std::string_view& rest);
   void take_haproxy(std::string_view& rest);
+  // Whether the line has all literal texts in their order. Most other formats fail this at once.
+  bool has_literals(std::string_view line) const;
   std::optional<LoggedRequest> match(std::size_t part, std::string_view rest,
                                      const LineFields& fields, int& tries) const;
 
