@@ -258,7 +258,7 @@ Names exported_metrics() {
 }
 
 bool can_export(const AlgorithmInfo& algorithm, const MonitorConfig::Target& target,
-                std::span<const Matcher> matchers) {
+                Dialect dialect, std::span<const Matcher> matchers) {
   const auto selects = [&](const Labels& series) {
     return accept(matchers, metric_label, series[metric_label]) &&
            matches(matchers, series.with(target.labels));
@@ -272,7 +272,7 @@ bool can_export(const AlgorithmInfo& algorithm, const MonitorConfig::Target& tar
   };
   if (selects(Labels::metric("up"))) return true;
   for (const Sample& sample : Exporter(exporter_config(target, true)).samples()) {
-    if (selects(sample.labels)) return true;
+    if (selects(as_ingested(sample.labels, dialect))) return true;
   }
   for (const std::string_view metric : algorithm.metrics) {
     if (selects_any(metric, {"peer", "result"})) return true;

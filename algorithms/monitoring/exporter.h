@@ -17,6 +17,6 @@ Names exported_metrics();
 
 // Whether a node of this algorithm can export a series that the matchers select.
 bool can_export(const AlgorithmInfo& algorithm, const MonitorConfig::Target& target,
-                std::span<const Matcher> matchers);
+                Dialect dialect, std::span<const Matcher> matchers);
 
 }  // namespace ballast::monitoring

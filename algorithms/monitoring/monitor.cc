@@ -84,7 +84,8 @@ void Monitor::on_message(NodeId from, const Message& message, Step<Monitor>& ste
     if (config_.scraped[i].node != from || answered_[i]) continue;
     answered_[i] = true;
     for (const Sample& sample : metrics->samples) {
-      open_->scraped.push_back({sample.labels.with(config_.scraped[i].labels), sample.value});
+      const Labels own = as_ingested(sample.labels, config_.dialect);
+      open_->scraped.push_back({own.with(config_.scraped[i].labels), sample.value});
     }
   }
 }

@@ -511,4 +511,11 @@ Samples Engine::evaluate(const Expression& e, Time at) const {
   return e.kind == Kind::set ? combine_sets(e, left, right) : distinct(combine(e, left, right));
 }
 
+Labels as_ingested(const Labels& scraped, Dialect dialect) {
+  const std::string_view bound = scraped["le"];
+  const bool is_whole = !bound.empty() && bound.find_first_not_of("0123456789") == bound.npos;
+  return is_whole && dialect == Dialect::v3 ? scraped.with("le", std::string(bound) + ".0")
+                                            : scraped;
+}
+
 }  // namespace ballast::monitoring

@@ -15,6 +15,9 @@ namespace ballast::monitoring {
 enum class Dialect : std::uint8_t { v3, v2 };
 constexpr auto enumerators(Dialect) { return std::array<std::string_view, 2>{"3.x", "2.x"}; }
 
+// Prometheus 3 stores a scraped le="1" as le="1.0"; see its guide to migration.
+Labels as_ingested(const Labels& scraped, Dialect dialect);
+
 struct Expression {
   enum class Kind : std::uint8_t {
     number,

@@ -58,7 +58,7 @@ bool Sources::can_select(std::span<const Matcher> matchers) const {
     if (!keeps_job || std::ranges::any_of(config_.scraped, has_job)) return true;
   }
   return std::ranges::any_of(config_.scraped, [&](const MonitorConfig::Target& target) {
-    return can_export(algorithm_of(target.node), target, matchers);
+    return can_export(algorithm_of(target.node), target, config_.dialect, matchers);
   });
 }
 

@@ -84,6 +84,25 @@ TEST_CASE("rate and increase handle resets and extrapolate in both dialects") {
   }
 }
 
+TEST_CASE("numbers, durations and names have the forms of Prometheus 3") {
+  const Engine engine = loaded(Dialect::v3, "0+60x10", 1);
+  for (const auto& [text, value] : {std::pair<const char*, Number>{"rate(x[300])", 1},
+                                    {"x offset 60", 540},
+                                    {"vector(1_000 + 0x10)", 1016},
+                                    {"vector(1e20)", 1e20},
+                                    {"sum by (\"job\") (x)", 600}})
+    CHECK(value_of(engine, text, 10) == doctest::Approx(value));
+}
+
+TEST_CASE("only Prometheus 3 stores the bound of a bucket as a float") {
+  const auto stored = [](const char* bound, Dialect dialect) {
+    return std::string(as_ingested(Labels::metric("x").with("le", bound), dialect)["le"]);
+  };
+  CHECK(stored("1", Dialect::v3) == "1.0");
+  CHECK(stored("1", Dialect::v2) == "1");
+  CHECK(stored("+Inf", Dialect::v3) == "+Inf");
+}
+
 TEST_CASE("an average does not cross a threshold by rounding") {
   for (unsigned ups = 0; ups < 1024; ++ups) {
     Engine engine(Dialect::v3, 60_s);
