@@ -177,7 +177,9 @@ void Raft::forget_leader() {
 void Raft::recognize_leader(NodeId leader, Step<Raft>& step) {
   ensure(!std::holds_alternative<Leader>(role_), "raft: at most one leader in a term (5.2)");
   if (!std::holds_alternative<Follower>(role_)) become_follower(term_, step);
-  leader_changes_ += std::exchange(std::get<Follower>(role_).leader, leader) != leader;
+  const bool is_new = std::exchange(std::get<Follower>(role_).leader, leader) != leader;
+  leader_changes_ += is_new;
+  if (config_.strict_reconfig) tell_of_reconnection(leader, is_new, step);
   heard_at_ = step.now();
   reset_election_timer(step);
 }

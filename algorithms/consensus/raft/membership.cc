@@ -142,11 +142,31 @@ std::string_view Raft::why_etcd_refuses(const Command& command, const Configurat
   return {};
 }
 
+// etcd's HealthInterval.
+constexpr Duration steady_after{5'000'000'000};
+
+// Silence within one term means a cut. The leader of that term has noticed it too.
+void Raft::tell_of_reconnection(NodeId leader, bool is_new, Step<Raft>& step) {
+  const Time now = step.monotonic();
+  const auto last = std::exchange(last_from_leader_, Moment{now, term_});
+  if (last.term == term_ && now - last.at > config_.election_timeout.min)
+    reconnection_ = {now, term_};
+  if (is_new && reconnection_ && reconnection_->term < term_ &&
+      now - reconnection_->at < steady_after)
+    step.send(leader, raft::Reconnected{term_, now - reconnection_->at});
+}
+
+void Raft::receive(NodeId from, const raft::Reconnected& notice, Step<Raft>& step) {
+  auto* leader = std::get_if<Leader>(&role_);
+  if (leader == nullptr || leader->contacts.empty()) return;
+  Time& since = leader->contacts[position_of(from, step.members())].since;
+  since = std::max(since, step.monotonic() - std::clamp(notice.ago, Duration{}, steady_after));
+}
+
 // Not in the paper: etcd's strict reconfiguration check. etcd watches its connections; here a
 // member is connected if it has answered within an election timeout.
 bool Raft::endangers_quorum(const Configuration& next, const Leader& leader,
                             const Step<Raft>& step) const {
-  constexpr Duration steady_after{5'000'000'000};
   const Time now = step.monotonic();
   bool adds = false;
   std::size_t voters = 0, steady = 0, removed = 0;

@@ -186,6 +186,15 @@ struct NotMember {
   BALLAST_DESCRIBE(NotMember, since);
 };
 
+// With strict_reconfig, a follower tells a new leader that it has only just returned. In etcd all
+// members keep connections to each other, so each has seen that for itself.
+struct Reconnected {
+  Term term;
+  Duration ago;
+  friend constexpr auto operator<=>(const Reconnected&, const Reconnected&) = default;
+  BALLAST_DESCRIBE(Reconnected, term, ago);
+};
+
 // --- Records: "Persistent state on all servers" (Figure 2) -------------------------------------
 
 struct TermAndVote {

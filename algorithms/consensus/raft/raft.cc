@@ -52,6 +52,7 @@ void Raft::on_recover(const Record& record) {
 // 5.2: "When servers start up, they begin as followers."
 void Raft::on_start(Step<Raft>& step) {
   started_at_ = step.monotonic();
+  if (config_.strict_reconfig && term_ != Term{}) reconnection_ = {started_at_, term_};
   if (config_.peer_timeout) last_contacts_.assign(step.members().size(), started_at_);
   if (config_.voters > 0 && !log_.base_index()) {
     for (const NodeId node :

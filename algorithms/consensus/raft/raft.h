@@ -188,7 +188,7 @@ class Raft : public WithMutants<Raft> {
                    raft::PreVote, raft::PreVoteReply, raft::TimeoutNow, raft::TransferVote,
                    raft::Heartbeat, raft::HeartbeatReply, raft::ReadIndex, raft::ReadIndexReply,
                    raft::InstallSnapshot, raft::InstallReply, raft::Written, GetChunk,
-                   SnapshotChunk, raft::Forward, raft::NotMember>;
+                   SnapshotChunk, raft::Forward, raft::NotMember, raft::Reconnected>;
   using Record = std::variant<raft::TermAndVote, raft::Append, raft::Truncate, raft::Snapshot,
                               raft::ChangeApplied>;
   using Timer = raft::Timer;
@@ -462,6 +462,8 @@ class Raft : public WithMutants<Raft> {
   void give_up(RequestId id, Step<Raft>& step);
   void receive(NodeId from, const raft::Forward& forward, Step<Raft>& step);
   void tell_if_removed(NodeId sender, Step<Raft>& step) const;
+  void tell_of_reconnection(NodeId leader, bool is_new, Step<Raft>& step);
+  void receive(NodeId from, const raft::Reconnected& notice, Step<Raft>& step);
   void receive(NodeId from, const raft::NotMember& notice, Step<Raft>& step);
   bool serves_clients(const Step<Raft>& step) const;
   void continue_forwarding(Step<Raft>& step);
@@ -494,6 +496,13 @@ class Raft : public WithMutants<Raft> {
   LogIndex snapshot_index_;            // The log may reach further back; see trailing_entries.
   std::optional<Time> chunk_sent_at_;  // This time and the next are on the monotonic clock.
   Time started_at_;
+  // These serve strict_reconfig, and are on the monotonic clock.
+  struct Moment {
+    Time at;
+    Term term;
+  };
+  std::optional<Moment> reconnection_;  // The node restarted then, or a cut ended.
+  Moment last_from_leader_;
   std::optional<Time> heard_at_;    // The leader was last heard then, by this node's clock.
   std::int64_t elapsed_ticks_ = 0;  // Counts the ticks since the election timer was reset.
   std::int64_t timeout_ticks_ = 0;

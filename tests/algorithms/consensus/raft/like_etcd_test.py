@@ -61,6 +61,17 @@ class LikeEtcd(simulator.Case):
                     self.assertEqual(self.model_accepts(count, faults, node), real)
         self.assertEqual(outcomes, {False, True})
 
+    def test_a_new_leader_knows_who_has_just_returned(self):
+        def hand_over(at, node):
+            return {"at": at, "administer": {"nodes": "leader", "command": "transfer_leadership",
+                                             "node": node}}
+
+        for fault, (until, accepts) in itertools.product(
+                ({"crash": {"nodes": 3, "refuse": True}}, {"isolate": 3}), [(5, True), (9, False)]):
+            faults = [hand_over("3s", 1), {"at": "3.5s", "for": f"{until - 3.5}s", **fault},
+                      hand_over("11s", 2)]
+            self.assertEqual(self.model_accepts(3, faults, 4), accepts, (fault, until))
+
     def test_the_check_can_be_turned_off(self):
         faults = [{"at": "0s", "crash": 3}]
         self.assertFalse(self.model_accepts(3, faults, 4))
