@@ -281,6 +281,7 @@ void LockClient::serve(Handle& handle, Step<LockClient>& step) {
     case Operation::acquire:
       if (handle.token == 0) return call(handle, Method::try_lock, step);
       if (!is_owner) return finish(handle, {}, step);
+      if (is_timed() && !handle.is_confirmed) return call(handle, Method::try_lock, step);
       handle.owner_heard = step.monotonic();
       use_lock(handle, false, step);
       return finish(handle, {Outcome::ok, static_cast<std::int64_t>(handle.token), {}}, step);
@@ -310,6 +311,7 @@ void LockClient::finish(Handle& handle, Response response, Step<LockClient>& ste
   ensure(!handle.requests.empty(), "a handle finishes only a request that it has queued");
   step.reply(handle.requests.front().id, response);
   handle.requests.erase(handle.requests.begin());
+  handle.is_confirmed = false;
 }
 
 void LockClient::call(Handle& handle, Method method, Step<LockClient>& step) {
@@ -322,6 +324,7 @@ void LockClient::call(Handle& handle, Method method, Step<LockClient>& step) {
   }
   if (method == Method::watch_child) handle.call.value = static_cast<std::int64_t>(handle.watched);
   handle.phase = Phase::calling;
+  handle.called_at = step.monotonic();
   send_call(handle, step);
 }
 
@@ -351,7 +354,12 @@ void LockClient::take_result(const Reply& reply, Step<LockClient>& step) {
       handle.phase = Phase::queued;
       return;
     case Method::try_lock:
-      if (is_mine(result.holder)) return take_lock(handle, result.token, step);
+      if (!is_mine(result.holder)) return finish(handle, {}, step);
+      handle.is_confirmed =
+          !is_timed() || step.monotonic() - handle.called_at <= *config_.service.renewal_timeout;
+      if (handle.is_confirmed) return take_lock(handle, result.token, step);
+      // The caller has given up. A lock without an owner is released again.
+      handle.token = result.token;
       return finish(handle, {}, step);
     case Method::unlock:
       return;

@@ -108,6 +108,8 @@ class LockClient : public WithMutants<LockClient> {
     FencedWrite write;  // if the resource is a store
     std::optional<RequestId> owner;
     Time owner_heard;
+    Time called_at;
+    bool is_confirmed = false;  // The master has confirmed the lock for the oldest request.
     // Whether nothing happens to this key until its next request.
     bool is_at_rest() const {
       return phase == Phase::idle && requests.empty() && token == 0 && !stated && !owner;
@@ -143,6 +145,9 @@ class LockClient : public WithMutants<LockClient> {
   void send_call(Handle& handle, Step<LockClient>& step);
   void take_result(const Reply& reply, Step<LockClient>& step);
   virtual bool is_mine(SessionId holder) const;
+  bool is_timed() const {
+    return config_.service.renewal_timeout && !config_.service.sequential_nodes;
+  }
   virtual bool may_cache(const Reply& reply) const;
   Response read(const Result& result, Caching source, Step<LockClient>& step);
   void continue_job(Handle& handle, Step<LockClient>& step);

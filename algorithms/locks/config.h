@@ -49,6 +49,7 @@ struct ServiceConfig : AlgorithmConfig {
   std::optional<Duration> tick;
   std::optional<Duration> lease_checkpoint;
   bool sequential_nodes = false;
+  std::optional<Duration> renewal_timeout;
   // Set by connect().
   std::vector<NodeId> store_nodes;
   NodeId first_node;  // identifies the cell
@@ -146,7 +147,16 @@ struct ServiceConfig : AlgorithmConfig {
           "zookeeper: the master grants no locks, and clients follow ZooKeeper's recipe for locks "
           "and elections. Each creates an ephemeral sequential child, lists the children, and "
           "watches the one before its own. The lowest number holds the lock, and is its token.")
-          .group_wide()};
+          .group_wide(),
+      field(
+          "renewal_timeout", &ServiceConfig::renewal_timeout,
+          "If this is set, a holder's repeated acquire writes to the store, and any acquire fails "
+          "if it takes longer, as with Patroni's retry_timeout. With null, the client alone "
+          "answers a repeated acquire.")
+          .group_wide()
+          .at_least(one_millisecond)
+          .at_most(one_day)
+          .only_if([](auto& c) { return !c.sequential_nodes; }, "the master grants no locks")};
 };
 
 // The critical section of a job (the operation `work`), for both kinds of lock.

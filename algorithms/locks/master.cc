@@ -250,6 +250,10 @@ void Service::answer(const Call& call, bool cacheable, Step<Service>& step) {
 // A reader does not pass the queue, or readers could starve a writer.
 void Service::lock(const Call& call) {
   const Database::Lock& state = master_->draft.locks[call.key];
+  // Any change would do for a renewal. This one says that the session is not overdue.
+  if (config_.renewal_timeout && call.method == Method::try_lock &&
+      is_among(call.session, state.holders))
+    record({ChangeKind::checkpoint, {}, call.session});
   if (is_among(call.session, state.holders) || is_among(call.session, state.waiters)) return;
   const bool shared = call.method == Method::lock_shared;
   if (state.waiters.empty() && admits(state, shared)) {

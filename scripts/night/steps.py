@@ -231,6 +231,14 @@ def etcd(night, job):
     pytest(job, night.ballast, "algorithms/consensus/raft/etcd_membership_test.py")
 
 
+@step(2 * MINUTE)
+def proxies(night, job):
+    """imported configurations must behave as the real HAProxy and nginx do"""
+    install(job, "--servers")
+    pytest(job, night.ballast, "algorithms/balancing/products/oracle_test.py",
+           BALLAST_RANDOM="1..20")
+
+
 @step(10, weight=6)
 def configurations(night, job):
     """random configurations of correct code must accuse nobody"""

@@ -74,6 +74,8 @@ ENVOY = json.dumps({"configs": [
                         "routes": [{"route": {"cluster": "else", "timeout": "9s"}},
                                    {"route": {"cluster": "api", "timeout": "3s"}}]}]}]}, indent=1)
 
+ACCEPTED = "--accept", "server health", "--accept", "health_checks.interval_jitter"
+
 
 class Import(Case):
     def imported(self, text, *options, **variables):
@@ -81,7 +83,7 @@ class Import(Case):
         (self.folder / "proxy").write_text(text)
         path = self.folder / "scenario.json"
         path.unlink(missing_ok=True)
-        done = ballast("import", "proxy", "--json", *options, env=variables)
+        done = ballast("import", "proxy", "--json", *options, *ACCEPTED, env=variables)
         self.answer = json.loads(done.stdout)
         self.scenario = json.loads(re.sub(r"(?m)(^|  )// .*", "", path.read_text()))
         self.command("run scenario.json --until 2s --trace none --out out", (0, 2))
@@ -112,7 +114,7 @@ class Import(Case):
     def refused(self, text, options, code):
         """Returns the errors of an import, which must write nothing."""
         (self.folder / "proxy").write_text(text)
-        answer = self.json_of(f"import proxy --out refused.json {options}", code)
+        answer = self.json_of(f"import proxy --out refused.json --accept {ACCEPTED[3]} {options}", code)
         self.assertFalse((self.folder / "refused.json").exists())
         return answer["errors"]
 
@@ -124,8 +126,8 @@ class Import(Case):
             "addresses": ["10.0.0.1:80", "10.0.0.2:80", "10.0.0.3:80", "10.0.0.9:80"],
             "weights": [3, 1, 1, 1], "max_connections": [4, 0, 0, 0], "backups": 1,
             "disabled": [4]})
-        self.assertEqual(self.lines("ignored"), [2, 6, 12, 21])
-        self.assertEqual(self.lines("approximated"), [16, 18, 19])
+        self.assertEqual(self.lines("ignored"), [19])
+        self.assertEqual(self.lines("approximated"), [2])
         config = self.imported(HAPROXY, "--backend", "web shop", "--env", "PATIENCE",
                                PATIENCE="70000us")
         self.assertEqual(config["per_try_timeout"], "70ms")
@@ -149,7 +151,7 @@ class Import(Case):
             "max_fails": 3, "fail_timeout": "90s", "disabled": [3], "backups": 1,
             "addresses": ["10.0.0.1:80", "10.0.0.2:80", "10.0.0.3:80"],
             "weights": [2, 1, 1], "max_connections": [0, 0, 7]})
-        self.assertEqual(self.lines("ignored"), [6, 14, 21, 21, 22])
+        self.assertEqual(self.lines("ignored"), [11])
         off = NGINX.replace("error http_503", "off")
         self.assertEqual(self.imported(off, "--backend", "app")["retries"], 0)
 
@@ -168,7 +170,7 @@ class Import(Case):
             "outlier": {"rule": "within_share", "max_share": "50%"},
             "total_connections": 1024, "max_pending": 1024, "max_in_flight": 0,
             "addresses": ["10.0.0.1:80", "10.0.0.2:80"], "weights": [1, 2]})
-        (line,) = (each["line"] for each in self.answer["directives"] if each["matters"])
+        (line,) = self.lines("ignored")
         self.assertIn("interval_jitter", ENVOY.split("\n")[line - 1])
 
     def test_a_needed_answer_is_asked_for(self):
@@ -199,13 +201,14 @@ class Import(Case):
         self.assertEqual(self.scenario["workload"]["arrivals"]["replay"]["requests"], "day.csv")
         self.imported(ENVOY, "--log", "day.csv", "--concurrency", "2")
         self.assertEqual(self.scenario["workload"]["arrivals"]["replay"]["workers"], 2 * 2)
-        shown = self.command("import proxy --log day.csv --out new/s.json", 0)
+        shown = self.command(f"import proxy --log day.csv --out new/s.json --accept {ACCEPTED[3]}",
+                             0)
         self.command("run new/s.json" + shown.rpartition("new/s.json")[2], (0, 2))
         require_error(self.refused(ENVOY, "--log lost.csv", 65), "cannot_read", "lost.csv")
 
     def test_nothing_is_overwritten(self):
         self.imported(ENVOY)
-        error = refusal("import", "proxy", code=73)
+        error = refusal("import", "proxy", *ACCEPTED, code=73)
         self.assertEqual(error["code"], "would_overwrite")
         self.assertIn("scenario.json", error["message"])
 
@@ -226,7 +229,7 @@ class Import(Case):
         require_error(errors_in("other:\n", [None]), "syntax", "HAProxy", "Envoy")
 
     def write_two_files(self, policy="balance roundrobin", change="option redispatch"):
-        text = (f"backend b\n mode http\n cookie SERVERID\n {policy}\n" +
+        text = (f"backend b\n mode http\n log global\n {policy}\n" +
                 "".join(f" server s{n} 10.0.0.{n}:80 check\n" for n in (1, 2, 3, 4)))
         (self.folder / "old.cfg").write_text(text)
         (self.folder / "new.cfg").write_text(f"{text} {change}\n")
@@ -236,7 +239,6 @@ class Import(Case):
         self.command("import new.cfg --fault kill --rate 20 --out new.json", 0)
         for other in ("new.cfg", "new.json"):
             told = self.json_of(f"compare old.cfg {other} --fault kill --rate 20")
-            require_note(told, "caveat", "cookie SERVERID")
             self.assertEqual(told["winner"], other)
         self.command("compare old.cfg new.json --rate 30 --out out", 0)
         self.assertFalse(self.summary()["same_jobs"])
@@ -250,8 +252,19 @@ class Import(Case):
         self.assertEqual(len(grid["values"]), 4)
         self.command_error("compare new.json new.json --fault kill", 64, "conflict", "--fault")
 
+    def test_no_command_takes_a_directive_that_the_model_lacks_unasked(self):
+        self.write_two_files("balance uri", "cookie ID insert\n http-request deny if { rand(9) 1 }")
+        for line in ("import new.cfg", "route new.cfg", "curve new.cfg --load 9/s --requests 999",
+                     "compare old.cfg new.cfg --rate 2 --seeds 1..2"):
+            error, = self.json_of(line + " --accept cookie", 2)["errors"]
+            self.assertEqual((error["line"], error["suggestion"]), (10, "http-request deny"))
+            self.assertFalse((self.folder / "scenario.json").exists())
+        advice = ballast("compare", "old.cfg", "new.cfg", code=2).stderr.partition("add: ")[2]
+        self.command(f"compare old.cfg new.cfg --rate 2 --seeds 1..2 --out out {advice.strip()}", 0)
+        require_note(self.summary(), "caveat", "cookie")
+
     def test_curve_draws_a_line_for_each_file(self):
-        self.write_two_files(change="server s5 10.0.0.5:80")
+        self.write_two_files(change="server s5 10.0.0.5:80 check")
         (self.folder / "day.csv").write_text("at,service\n0s,10ms\n1s,30ms\n")
         self.command("curve old.cfg new.cfg --log day.csv --concurrency 1 --load 220/s --seeds 1 "
                      "--requests 3000 --no-plot --out out", (0, 2))
@@ -263,7 +276,7 @@ class Import(Case):
         return self.json_of(f"route {words}")["keys"]
 
     def test_route_gives_the_map_of_haproxy(self):
-        self.write_two_files("balance uri\n hash-type consistent", "server s5 10.0.0.5:80")
+        self.write_two_files("balance uri\n hash-type consistent", "server s5 10.0.0.5:80 check")
         keys = " ".join(f"user{n}" for n in range(40))
         measured = "4223443121333434321443321344411131111214"  # HAProxy 2.6.12
         self.assertEqual("".join(each["server"][7] for each in self.routes(f"old.cfg {keys}")),
@@ -316,10 +329,10 @@ class Import(Case):
 
     def test_a_mistyped_word_is_named(self):
         self.write_two_files("option redispach\n timeout sever 1s", "server x 10.0.0.9:80 weigth 5")
-        directives = self.json_of("import new.cfg")["directives"]
+        errors = self.json_of("import new.cfg", 2)["errors"]
         for line, typed, meant in [(4, "redispach", "redispatch"), (5, "sever", "server"),
                                    (10, "weigth", "weight")]:
-            require_entry(directives, "reason", typed, meant, line=line)
+            require_entry(errors, "message", typed, meant, line=line)
         advice = ballast("run", "new.cfg", code=65).stderr.splitlines()[-1]
         check_golden("proxies/run_of_a_configuration", advice)
 
@@ -347,4 +360,4 @@ class Import(Case):
             data[at:at + chance.randrange(9)] = chance.choices(b"{}\"';$\\\n 0\0\xff", k=2)
             (self.folder / "proxy").write_bytes(data)
             (self.folder / "scenario.json").unlink(missing_ok=True)
-            self.command(f"import proxy --backend '{backend}'", (0, 64, 65))
+            self.command(f"import proxy --backend '{backend}'", (0, 2, 64, 65))

@@ -123,13 +123,90 @@ class Rules(simulator.Case):
         self.play_error({"nodes": nodes}, "invalid_config", "nodes.b.config.probe_type", '"s"')
 
     def test_warnings_come_first_and_the_run_repeats_them(self):
-        text = BACKEND.format("timeout client 5s\nmaxconn 9000\ncookie S\noption redispatch 2")
-        said = self.play(self.imported(text), 0)
-        require_note(self.summary(), "caveat", "ignored", "cookie S")
+        text = BACKEND.format("timeout client 5s\ncookie S")
+        said = self.play(self.imported(text, "--accept cookie"), 0)
+        require_note(self.summary(), "caveat", "ignored", "cookie")
         self.assertNotIn("timeout client", said)
-        self.assertRegex(self.said, "cookie S.*mode http.*s4.*timeout client.*9000.*redispatch")
-        self.play(self.imported(text, "--fault kill"), 0)
-        require_note(self.summary(), "caveat", "approximated", "option redispatch 2")
+        self.assertRegex(self.said, "cookie.*mode http.*s4.*timeout client")
+
+    @pytest.mark.needs("replication", "locks", "raft")
+    def test_patroni_steps_down_only_if_etcd_writes_for_longer_than_it_waits(self):
+        scenario = self.imported(BACKEND.format(f"option httpchk GET /primary\n{CHECK}"))
+        scenario["nodes"]["store"]["config"] = {"like": "etcd"}
+        scenario["workload"] |= {"clients": 2, "timeout": "3s", "arrivals": {"poisson": "4/s"}}
+        for flush, least, most in ("500ms", 0, 0), ("13s", 30, 55):
+            slow = {"at": "40s", "for": "100s", "slow_disk": {"nodes": "store", "flush": flush}}
+            self.fails(scenario | {"duration": "200s", "faults": [slow]}, least, most)
+
+    def test_the_route_of_the_remaining_traffic_counts_unless_another_is_chosen(self):
+        def file(*paths):
+            return "upstream u { server 10.0.0.1; }\nserver {\n" + "".join(
+                f"location {path} {{ proxy_pass http://u; proxy_read_timeout {n}s; }}\n"
+                for n, path in enumerate(paths, 1)) + "}"
+
+        for options, timeout in ("", "3s"), ("--route /a", "1s"), ("--route 4", "2s"):
+            config = self.imported(file("/a", "= /", "/"), options)["nodes"]["balancer"]["config"]
+            self.assertEqual(config["per_try_timeout"], timeout)
+        (self.folder / "p").write_text(file("/a", "/b"))
+        self.command_error("import p --out o.json", 64, "missing_argument", "--route", "/b")
+
+    def test_nginx_reads_includes_from_the_folder_of_its_file_only(self):
+        (self.folder / "etc/s/a").mkdir(parents=True)
+        (self.folder / "etc/s/a/1.conf").write_text("proxy_read_timeout 7s;")
+        (self.folder / "private").write_text("hunter2")
+        (self.folder / "etc/link").symlink_to("../private")
+        for name, code in ("../private", 2), ("link", 2), ("lost/*", 2), ("s/*/[0-9].conf", 0):
+            (self.folder / "etc/n.conf").write_text(
+                f"server {{ location / {{ proxy_pass http://10.0.0.1; include {name}; }} }}")
+            said = self.command("import etc/n.conf --out i.json", code)
+            self.assertNotIn("hunter2", said)
+        self.assertIn('"per_try_timeout": "7s"', (self.folder / "i.json").read_text())
+
+    def test_nginx_limits_the_rate_of_all_requests(self):
+        text = "limit_req_zone {} zone=z:1m rate=10r/s;\n" + UPSTREAM.format(
+            "", "limit_req zone=z burst=20 nodelay;").replace("{", "{{").replace("}", "}}")
+        self.fails(self.imported(text.format("$server_name")), 42, 54)
+        (self.folder / "p").write_text(text.format("$binary_remote_addr"))
+        self.command("import p --out o.json", 2, "limit_req")
+
+    def test_writing_out_a_default_changes_no_result(self):
+        def envoy(**cluster):
+            hosts = [{"socket_address": {"address": f"10.0.0.{n}"}} for n in range(6)]
+            return json.dumps({"name": "c", "hosts": hosts, "outlier_detection": {}, **cluster})
+
+        nginx = ("events {{ {} }} http {{ upstream u {{ server 10.0.0.1 {}; server 10.0.0.2; }}\n"
+                 "server {{ location / {{ proxy_pass http://u; {} }} }} }}")
+        for bare, written in [
+                (BACKEND.format("default-server check"), BACKEND.format(
+                    "balance roundrobin\nretries 3\nretry-on conn-failure\nno option redispatch\n"
+                    "timeout queue 1s\nhttp-reuse safe\noption http-keep-alive\nhash-type map-based\n"
+                    "default-server check inter 2s fall 3 rise 2 weight 1 maxconn 0 maxqueue 0")),
+                (nginx.format("", "", ""), nginx.format(
+                    "worker_connections 512;", "weight=1 max_fails=1 fail_timeout=10 max_conns=0",
+                    "proxy_connect_timeout 60s; proxy_read_timeout 60s; proxy_http_version 1.0; "
+                    "proxy_next_upstream error timeout; proxy_next_upstream_tries 0; "
+                    "proxy_next_upstream_timeout 0; proxy_cache off; proxy_request_buffering on;")),
+                (envoy(), envoy(
+                    connect_timeout="5s", lb_policy="ROUND_ROBIN", type="STATIC",
+                    common_lb_config={"healthy_panic_threshold": {"value": 50}},
+                    circuit_breakers={"thresholds": [{
+                        "priority": "DEFAULT", "max_connections": 1024, "max_requests": 1024,
+                        "max_pending_requests": 1024, "max_retries": 3}]},
+                    outlier_detection={
+                        "consecutive_5xx": 5, "interval": "10s", "base_ejection_time": "30s",
+                        "max_ejection_percent": 10, "max_ejection_time": "300s",
+                        "enforcing_consecutive_5xx": 100, "enforcing_success_rate": 100,
+                        "success_rate_minimum_hosts": 5, "success_rate_request_volume": 100,
+                        "success_rate_stdev_factor": 1900, "consecutive_gateway_failure": 5,
+                        "enforcing_consecutive_gateway_failure": 0,
+                        "split_external_local_origin_errors": False,
+                        "failure_percentage_threshold": 85, "enforcing_failure_percentage": 0}))]:
+            for fault in "kill", "freeze", "error":
+                results = []
+                for text in bare, written:
+                    self.play(self.imported(text, f"--fault {fault}"), 0, options="--trace none")
+                    results.append((self.summary()["operations"], self.summary()["metrics"]))
+                self.assertEqual(*results, (fault, written))
 
     def test_timeout_tunnel_replaces_that_of_the_server_only_for_tcp(self):
         text = BACKEND.format("timeout tunnel 9s")
@@ -137,9 +214,12 @@ class Rules(simulator.Case):
                           for each in (text, text.replace("mode http", "mode tcp"))], ["1s", "9s"])
 
     def test_nginx_keeps_connections_only_if_the_location_lets_it(self):
-        outer = "proxy_http_version 1.1; proxy_set_header Connection '';\n"
+        outer = ("proxy_http_version 1.1; proxy_set_header Connection '';\n"
+                 "map $http_upgrade $connection_upgrade { default upgrade; '' close; }\n"
+                 "map $http_upgrade $kept { default upgrade; '' ''; }\n")
         for upstream, location, keeps in [
                 ("least_conn; keepalive 8;", "", True), ("keepalive 8; least_conn;", "", False),
+                ("keepalive 8;", "proxy_set_header Connection $kept;", True),
                 ("keepalive 8;", "proxy_set_header Host $host;", False),
                 ("keepalive 8;", "proxy_set_header Connection $connection_upgrade;", False)]:
             config = self.config("http {\n" + outer + UPSTREAM.format(upstream, location) + "}")

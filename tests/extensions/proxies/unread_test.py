@@ -41,8 +41,7 @@ http {
 # configuration file /site.conf:
 server {
   listen 80;
-  location / { proxy_set_header Authorization secret; proxy_pass http://app; }
-  location /a { location /a/b { proxy_pass http://app; } }
+  location /a { location /a/b { proxy_set_header Authorization secret; proxy_pass http://app; } }
 }
 """
 
@@ -112,16 +111,23 @@ def inserted(text, after, words):
 
 
 def imported(text):
-    """Returns the remarks that can change the answer, and the balancer's options."""
+    """Returns the ignored directives, and the balancer's options after those are accepted."""
     pathlib.Path("proxy").write_text(text)
     path = pathlib.Path("scenario.json")
     path.unlink(missing_ok=True)
-    said = ballast("import", "proxy", "--backend", "app", "--json").stdout
-    assert "secret" not in said + path.read_text()
+    words = "import", "proxy", "--backend", "app", "--json"
+    first = ballast(*words, code=(0, 2))
+    errors = json.loads(first.stdout).get("errors", [])
+    assert first.returncode == 2 * bool(errors) and path.exists() != bool(errors)
+    accepted = [f"--accept={each['suggestion']}" for each in errors]
+    said = ballast(*words, *accepted).stdout if errors else first.stdout
+    assert "secret" not in said + first.stderr + path.read_text()
     scenario = json.loads(re.sub(r"// .*", "", path.read_text()))
     warnings = [each for each in json.loads(said)["directives"] if each["matters"]]
     assert len(scenario.get("caveats", [])) == len(warnings)
-    return warnings, scenario["nodes"]["balancer"]["config"]
+    ignored = [each for each in warnings if each["fate"] == "ignored"]
+    assert len(ignored) == len(errors)
+    return ignored, scenario["nodes"]["balancer"]["config"]
 
 
 CHANGED_FILES = {

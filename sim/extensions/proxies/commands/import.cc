@@ -23,6 +23,10 @@ using importing::Imported;
 
 constexpr std::array import_options{
     OptionSpec{"--backend", "NAME", "The proxy's backend, upstream or cluster, if it has several"},
+    OptionSpec{"--route", "PATH",
+               "The location, route or frontend; default: that of all other traffic"},
+    OptionSpec{"--accept", "NAME", "Go on although the model lacks this directive, such as cookie",
+               Occurs::any_number},
     OptionSpec{"--servers", "N", "Number of servers behind each name of DNS or server-template"},
     OptionSpec{"--service", "TIME", "Mean time that a server works on a request; default 50ms"},
     OptionSpec{"--concurrency", "N", "Number of requests that a server works on at once"},
@@ -39,6 +43,7 @@ constexpr std::array import_options{
 // Also lets the scenario read a log that lies outside its folder.
 importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scenario) {
   importing::Answers answers{.backend = arguments.text("--backend"),
+                             .route = arguments.text("--route"),
                              .servers = arguments.number("--servers", 1, importing::max_servers),
                              .service = arguments.duration("--service", Duration{1'000}),
                              .concurrency = arguments.number("--concurrency", 1, 1'000'000),
@@ -88,32 +93,66 @@ std::string remarks_listing(const Imported& imported) {
   importing::Words harmless;
   for (const bool warnings : {true, false}) {
     for (const auto& [at, remark] : imported.remarks) {
-      if (remark.is_warning != warnings) continue;
+      if (remark.can_change_answer() != warnings) continue;
       if (warnings || remark.fate == importing::Fate::taken) {
-        text += labelled(
-            to_text(remark.fate),
-            formatted("line {}, {}: {}", at.line, remark.directive, joined(remark.reasons, "; ")));
+        text += labelled(name_of(remark.fate),
+                         formatted("{}, {}: {}", visible(imported.place(at)), remark.directive,
+                                   joined(remark.reasons, "; ")));
       } else {
-        harmless.push_back(formatted("{} (line {})", remark.directive, at.line));
+        harmless.push_back(formatted("{} ({})", remark.directive, visible(imported.place(at))));
       }
     }
   }
-  if (!harmless.empty())
-    text += labelled("harmless", "not modelled exactly: " + first_few(harmless));
+  if (!harmless.empty()) text += labelled("harmless", first_few(harmless));
   for (const Note& each : imported.assumed) text += labelled("assumed", each.message);
   return text;
 }
 
-Result import_result(const Imported& imported, const std::vector<Note>& notes,
-                     const std::string& path, const std::string& command) {
+ResultCell directives_of(const Imported& imported) {
   std::vector<ResultRow> directives;
   for (const auto& [at, remark] : imported.remarks) {
     directives.push_back({{"line", at.line},
                           {"text", remark.directive},
-                          {"fate", to_text(remark.fate)},
+                          {"fate", name_of(remark.fate)},
                           {"reason", joined(remark.reasons, "; ")},
-                          {"matters", remark.is_warning}});
+                          {"matters", remark.can_change_answer()}});
   }
+  return list_cell(directives);
+}
+
+// The model is not the product if it lacks a directive, so the user must accept each by its name.
+void require_acceptance(const Imported& imported, const std::string& file,
+                        const Arguments& arguments) {
+  InputError error{.exit_code = ExitCode::inconclusive};
+  importing::Words options;
+  for (const auto& [at, remark] : imported.remarks) {
+    if (remark.fate != importing::Fate::ignored ||
+        std::ranges::contains(arguments.all("--accept"), remark.directive))
+      continue;
+    const std::string sentence = remark.directive + ": " + joined(remark.reasons, "; ");
+    error.text += labelled("ignored", visible(imported.place(at)) + ", " + sentence);
+    const auto included = imported.included_files.find(at.source);
+    error.reports.push_back(
+        {.code = ErrorCode::unsupported,
+         .message = sentence,
+         .suggestion = remark.directive,
+         .source = included == imported.included_files.end() ? file : included->second,
+         .line = at.line,
+         .column = at.column});
+    const std::string option = "--accept " + shell_quoted(remark.directive);
+    if (!std::ranges::contains(options, option)) options.push_back(option);
+  }
+  if (options.empty()) return;
+  error.text = formatted(
+      "{}: the model of {} would not be this {}, because it lacks:\n{}Nothing was written. To go "
+      "on without {}, add: {}\n",
+      visible(file), in_quotes(utf8(imported.backend)), imported.product, error.text,
+      options.size() == 1 ? "it" : "them", joined(options, " "));
+  throw error;
+}
+
+Result import_result(const Imported& imported, const std::vector<Note>& notes,
+                     const std::string& path, const std::string& command) {
   return {.headline = formatted("{}: {} behind {}", visible(utf8(imported.backend)),
                                 counted(imported.servers, "server"), imported.product),
           .listing = remarks_listing(imported),
@@ -122,7 +161,7 @@ Result import_result(const Imported& imported, const std::vector<Note>& notes,
           .data = {{"product", imported.product},
                    {"backend", imported.backend},
                    {"servers", std::uint64_t{imported.servers}},
-                   {"directives", list_cell(directives)},
+                   {"directives", directives_of(imported)},
                    {"assumed", json_cell(to_json(imported.assumed))},
                    {"file", path},
                    {"command", command}}};
@@ -185,6 +224,7 @@ Imported import_text(const Arguments& arguments, const std::string& file, std::s
     std::optional<Imported> imported = importing::import_proxy(file, text, answers, problems);
     if (imported) answers.assumed = answer_from_log(arguments, *imported, answers);
     if (!answers.assumed.empty()) imported = importing::import_proxy(file, text, answers, problems);
+    if (imported) require_acceptance(*imported, file, arguments);
     if (imported) return std::move(*imported);
   } catch (UsageError& question) {
     question.text = formatted("{}: {}", visible(file), question.text);
@@ -339,19 +379,21 @@ void ProxyLoader::drop_arrivals(Scenario& scenario) const {
 }
 
 CommandSpec import_spec() {
-  return {"import", "Write a scenario from a configuration of HAProxy, nginx or Envoy",
-          "Examples:\n"
-          "  ballast import haproxy.cfg --backend web --service 20ms --rate 300/s\n"
-          "  ballast import <(nginx -T) --log access.log --concurrency 4 --fault kill\n"
-          "  ballast import envoy.yaml --backend api --servers 6 --out api.json\n\n"
-          "Each directive that bears on balancing is listed as taken, approximated or ignored.\n"
-          "No file is overwritten.",
-          with_import_options(
-              {{"FILE", "", "A haproxy.cfg, the output of nginx -T, or Envoy's YAML or JSON",
-                Occurs::once},
-               {"--out", "FILE", "The scenario to write; default scenario.json"},
-               json_option}),
-          execute_import};
+  return {
+      "import", "Write a scenario from a configuration of HAProxy, nginx or Envoy",
+      "Examples:\n"
+      "  ballast import haproxy.cfg --backend web --service 20ms --rate 300/s\n"
+      "  ballast import <(nginx -T) --log access.log --concurrency 4 --fault kill\n"
+      "  ballast import envoy.yaml --backend api --servers 6 --out api.json\n\n"
+      "Each directive is listed as taken, approximated or harmless. For any other, the exit code\n"
+      "is 2, and the scenario is written only with --accept. No file is overwritten.",
+      with_import_options(
+          {{"FILE", "",
+            "A haproxy.cfg, an nginx.conf or the output of nginx -T, or Envoy's YAML or JSON",
+            Occurs::once},
+           {"--out", "FILE", "The scenario to write; default scenario.json"},
+           json_option}),
+      execute_import};
 }
 
 std::unique_ptr<ScenarioLoader> proxy_loader(const Arguments& arguments,

@@ -39,14 +39,6 @@ bool is_among(std::string_view word, std::string_view list) {
          (" " + std::string(list) + " ").find(" " + std::string(word) + " ") != list.npos;
 }
 
-Matters matters_unless_among(std::string_view name, std::string_view harmless) {
-  for (const std::string& each : split(harmless, " ")) {
-    if (each.ends_with('*') ? name.starts_with(each.substr(0, each.size() - 1)) : name == each)
-      return Matters::never;
-  }
-  return Matters::always;
-}
-
 bool is_host_name(std::string_view address) {
   const std::string_view host = address.substr(0, address.find(':'));
   return host.find_first_not_of("0123456789.") != host.npos && !host.starts_with('[') &&
@@ -71,30 +63,48 @@ std::optional<std::size_t> Draft::choose(const Words& names, Position file,
                    "choose with --backend one of: " + visible(utf8(joined(shown, ", ")))};
 }
 
-bool Draft::can_change_answer(Matters matters) const {
-  return matters == Matters::always ||
-         (matters == Matters::under_faults && answers.fault != ServerFault::none);
+std::size_t Draft::choose(const std::vector<RouteChoice>& routes) const {
+  const bool has_main_route =
+      std::ranges::contains(routes, true, &RouteChoice::takes_remaining_traffic);
+  std::vector<const RouteChoice*> fitting;
+  Words shown;
+  for (const RouteChoice& each : routes) {
+    shown.push_back(formatted("{} ({})", each.name, result.place(each.at)));
+    if (answers.route.empty() ? each.takes_remaining_traffic == has_main_route
+                              : answers.route == each.name || answers.route == shown.back() ||
+                                    answers.route == std::to_string(each.at.line))
+      fitting.push_back(&each);
+  }
+  const auto is_alike = [&](const RouteChoice* each) {
+    return each->settings == fitting.front()->settings;
+  };
+  if (!fitting.empty() && std::ranges::all_of(fitting, is_alike))
+    return static_cast<std::size_t>(fitting.front() - routes.data());
+  throw UsageError{
+      ErrorCode::missing_argument,
+      "choose with --route the path or the line of one of: " + visible(utf8(first_few(shown, 30)))};
 }
 
 void Draft::report_unread() {
   for (const auto& [id, item] : inventory.listed) {
-    if (inventory.read.contains(id)) continue;
-    result.remarks.emplace(id.at, Remark{shortened(item.name),
-                                         Fate::ignored,
-                                         {"not modelled"},
-                                         can_change_answer(item.matters)});
+    if (!inventory.read.contains(id))
+      result.remarks.emplace(id.at, Remark{shortened(item.name), item.fate, {item.reason}});
   }
 }
 
-void Draft::note(const Directive& from, Fate fate, const std::string& reason, Matters matters) {
+void Draft::note(const Directive& from, Fate fate, const std::string& reason) {
   inventory.mark_read({from.at});
   auto found = result.remarks.find(from.at);
   if (found == result.remarks.end())
     found = result.remarks.emplace(from.at, Remark{shortened(joined(from.words, " ")), fate});
   Remark& remark = found->second;
-  remark.is_warning |= fate != Fate::taken && can_change_answer(matters);
-  if (remark.fate != fate) remark.fate = Fate::approximated;
+  if (fate == Fate::approximated || remark.fate == Fate::harmless) remark.fate = fate;
   if (std::ranges::count(remark.reasons, reason) == 0) remark.reasons.push_back(reason);
+}
+
+void Draft::ignore(const Directive& from, const std::string& name, const std::string& reason) {
+  inventory.mark_read({from.at});
+  inventory.list({from.at, "ignored " + name}, name, {Fate::ignored, {}, reason});
 }
 
 void Draft::set(const std::string& path, const std::string& json, std::uint32_t line) {
@@ -122,9 +132,6 @@ void Draft::take_conditions(const Directive& from, const Words& conditions) {
     if (std::ranges::count(conditions, each) > 0) list.push_back(json_of(each));
   }
   take(from, "retry_on", "[" + joined(list, ", ") + "]");
-  if (std::ranges::count(conditions, "status") > 0)
-    note(from, Fate::approximated, "every error status is retried",
-         answers.fault == ServerFault::error ? Matters::always : Matters::never);
 }
 
 void Draft::pin_connections() {
@@ -152,13 +159,13 @@ void Draft::hash_by(const Directive& from, const std::string& key, const char* f
     note(from, Fate::approximated, "a run hashes the workload's key, or a log's path");
 }
 
-bool Draft::note_typo(const Directive& from, const std::string& word, std::string_view list) {
+bool Draft::note_typo(const Directive& from, const Words& name, std::string_view list) {
   const Words known = split(list, " ");
   const std::vector<std::string_view> views(known.begin(), known.end());
-  const std::string_view meant = closest_spelling(word, views);
-  if (meant.empty() || meant == word) return false;
-  note(from, Fate::ignored,
-       in_quotes(utf8(word)) + " is unknown; did you mean " + std::string(meant) + "?");
+  const std::string_view meant = closest_spelling(name.back(), views);
+  if (meant.empty() || meant == name.back()) return false;
+  ignore(from, joined(name, " "),
+         in_quotes(utf8(name.back())) + " is unknown; did you mean " + std::string(meant) + "?");
   return true;
 }
 

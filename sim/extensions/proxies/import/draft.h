@@ -4,6 +4,7 @@
 #include <set>
 
 #include "sim/extensions/proxies/import/import.h"
+#include "sim/extensions/proxies/import/rules.h"
 
 namespace ballast::importing {
 
@@ -46,23 +47,36 @@ struct ItemId {
 };
 
 // Tracks what a file says and what has been read of it. Each product's reader lists the items that
-// it finds, whether it knows them or not. Draft::report_unread() reports those that no rule has
-// read, so a setting that the reader has never heard of cannot be dropped in silence.
+// it finds, whether it knows them or not. Draft::report_unread() gives the unread ones the fate of
+// their rule, so a setting that the reader has never heard of cannot be dropped in silence.
 struct Inventory {
   struct Item {
     // The name has no arguments or values, because those may be passwords.
     std::string name;
-    Matters matters = Matters::always;
+    Fate fate;
+    std::string reason;
   };
   std::map<ItemId, Item> listed;
   std::set<ItemId> read;
 
   // If an item is listed twice, the first listing holds.
-  void list(const ItemId& id, const std::string& name, Matters matters) {
-    listed.try_emplace(id, Item{name, matters});
+  void list(const ItemId& id, const std::string& name, const Rule& rule) {
+    const Fate fate = rule.fate == Fate::taken ? Fate::harmless : rule.fate;
+    listed.try_emplace(id, Item{name, fate, std::string(rule.reason)});
   }
   void mark_read(const ItemId& id) { read.insert(id); }
 };
+
+// One of the ways by which requests reach the backend.
+struct RouteChoice {
+  Position at;
+  std::string name;  // This is its path or pattern.
+  bool takes_remaining_traffic = false;
+  std::string settings;  // Routes with the same text here behave alike.
+};
+
+// The scenario has so many, and with long-lived connections each has one.
+constexpr std::uint64_t imported_clients = 100;
 
 struct Draft {
   const Answers& answers;
@@ -77,13 +91,15 @@ struct Draft {
   // Returns the index of the backend that the user means. `noun` is the product's word for one.
   std::optional<std::size_t> choose(const Words& names, Position file, const std::string& noun);
 
+  // Returns the index of the route that the user means. REQUIRES at least one.
+  std::size_t choose(const std::vector<RouteChoice>& routes) const;
+
   // Adds a remark for each item of the inventory that is unread. Call it after the last note().
   void report_unread();
-  bool can_change_answer(Matters matters) const;
-  // Marks the directive as read. One that gets different fates for its parts counts as
-  // approximated.
-  void note(const Directive& from, Fate fate, const std::string& reason,
-            Matters matters = Matters::always);
+  // Marks the directive as read. Of several fates, `approximated` holds, and then `taken`.
+  void note(const Directive& from, Fate fate, const std::string& reason);
+  // Says that the model lacks the directive, or a part of it. The user can accept it by `name`.
+  void ignore(const Directive& from, const std::string& name, const std::string& reason);
   // The dots in `path` lead into objects.
   void set(const std::string& path, const std::string& json, std::uint32_t line = 0);
   bool has(std::string_view option) const;
@@ -94,8 +110,9 @@ struct Draft {
   void spare_posts();
   // The policy hashes the "client", the "path" or the "uri"; with an empty `key`, something else.
   void hash_by(const Directive& from, const std::string& key, const char* form = nullptr);
-  // Notes an unknown word, if it resembles one of the list. Returns whether it does.
-  bool note_typo(const Directive& from, const std::string& word, std::string_view list);
+  // Ignores the directive `name`, if its last word resembles one of the list. Returns whether it
+  // does.
+  bool note_typo(const Directive& from, const Words& name, std::string_view list);
 
   void reject(const Directive& from, std::string_view word, const std::string& expected);
   // After an error these return 0.
@@ -105,7 +122,7 @@ struct Draft {
 };
 
 void read_haproxy(std::string_view text, std::uint32_t source, Draft& draft);
-void read_nginx(std::string_view text, std::uint32_t source, Draft& draft);
+void read_nginx(const std::string& file, std::string_view text, std::uint32_t source, Draft& draft);
 void read_envoy(Value root, Draft& draft);
 // The JSON of a group that runs the real product with this configuration. Throws UsageError.
 std::string real_proxy(std::string_view text, Draft& draft);
@@ -118,17 +135,7 @@ constexpr char unescaped(char c) { return c == 't' ? '\t' : c; }
 Words split(std::string_view text, std::string_view separators);
 // `list` has words between blanks.
 bool is_among(std::string_view word, std::string_view list);
-// An unread item may change the answer, unless `harmless` has its name. A word of that list that
-// ends in * stands for every name that begins so.
-Matters matters_unless_among(std::string_view name, std::string_view harmless);
 // Whether "host:port" needs DNS.
 bool is_host_name(std::string_view address);
-
-// Directives that bear on balancing and have no counterpart in the model.
-struct Unmodelled {
-  std::string_view names;
-  const char* reason;
-  Matters matters = Matters::always;
-};
 
 }  // namespace ballast::importing

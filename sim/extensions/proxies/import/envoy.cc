@@ -51,34 +51,23 @@ constexpr std::array fields{
 struct Difference {
   std::string_view path;
   const char* text;
-  Matters matters;
 };
 constexpr std::array differences{
     Difference{"health_checks.unhealthy_threshold",
-               "an error status counts as one failure, where Envoy marks the host down at once",
-               Matters::under_faults},
-    Difference{"health_checks.unhealthy_interval", "applies only once the host is down",
-               Matters::under_faults},
+               "an error status counts as one failure, where Envoy marks the host down at once"},
+    Difference{"health_checks.unhealthy_interval", "applies only once the host is down"},
     Difference{"outlier_detection.base_ejection_time",
-               "after many ejections, the time may shrink later than in Envoy", Matters::never},
+               "after many ejections, the time may shrink later than in Envoy"},
     Difference{"circuit_breakers.thresholds.max_requests",
-               "a request also counts while it waits for its retry", Matters::under_faults},
+               "a request also counts while it waits for its retry"},
     Difference{"circuit_breakers.thresholds.max_connections",
-               "a request waits for any host, where Envoy picks one first", Matters::under_faults},
+               "a request waits for any host, where Envoy picks one first"},
     Difference{"circuit_breakers.thresholds.max_pending_requests",
-               "a request does not count while it waits for a handshake", Matters::under_faults}};
+               "a request does not count while it waits for a handshake"}};
 
 // These keys only label the object that has them, and set nothing.
 constexpr std::string_view label_keys =
     "@type name cluster_name stat_prefix version_info last_updated";
-// These concern the process, logs, TLS, the content of messages, or the way to the cluster. They do
-// not decide which server gets a request, or when it fails.
-constexpr std::string_view harmless_keys =
-    "admin node stats_* access_log* tracing transport_socket tls_context secrets metadata locality "
-    "hostname dns_* dynamic_resources eds_config rds address domains match filter_chain_match "
-    "codec_type use_remote_address generate_request_id request_headers_to_* response_headers_to_* "
-    "prefix_rewrite regex_rewrite host_rewrite* auto_host_rewrite path host send runtime_key "
-    "listeners static_listeners dynamic_listeners clusters static_clusters dynamic_active_clusters";
 
 // Protobuf's JSON may spell lb_policy as lbPolicy, and may write null for an absent field. A
 // duration may be {seconds: 1, nanos: 500}.
@@ -134,7 +123,8 @@ const Value& read_key(const Value& from, std::string_view path, Draft& draft) {
 
 // Lists a key that is known to have no effect, such as one that another overrides.
 void list_as_harmless(const Value& value, Draft& draft) {
-  if (!value.is(Value::Kind::null)) draft.inventory.list(id_of(value), value.key, Matters::never);
+  if (!value.is(Value::Kind::null))
+    draft.inventory.list(id_of(value), value.key, {Fate::harmless, {}, "has no effect here"});
 }
 
 bool encloses(const Value& outer, const Value* inner) {
@@ -190,7 +180,17 @@ std::optional<Duration> time_of(const Directive& line, Draft& draft) {
   return {};
 }
 
-// Takes the fields of the table. Of a list only the first element counts.
+bool has_high_priority(const Value& value) {
+  return is_among(lower(at(value, "priority").text), "high 1");
+}
+
+// Returns the first element of a list that is for the default priority, or null.
+const Value* first_usual(const Value& list) {
+  const auto found = std::ranges::find_if_not(list.children, has_high_priority);
+  return found == list.children.end() ? nullptr : &*found;
+}
+
+// Takes the fields of the table. Of a list only the first usual element counts.
 void read_fields(const Value& value, const std::string& path, Draft& draft) {
   const Directive line = directive_of(value, path);
   const auto field = std::ranges::find(fields, path, &Field::path);
@@ -202,26 +202,32 @@ void read_fields(const Value& value, const std::string& path, Draft& draft) {
     if (field->type == Type::percent && !parse_ratio(value.text + "%").value)
       draft.reject(line, value.text, "a percentage");
     if (path.ends_with("max_requests") && value.text == "0")
-      return draft.note(line, Fate::ignored, "would reject every request");
-    if (is_among(value.key, "max_connections max_pending_requests") && draft.has("connections"))
-      return draft.note(line, Fate::ignored, "no limit of long-lived connections");
+      return draft.ignore(line, path, "would reject every request");
+    if (is_among(value.key, "max_connections max_pending_requests") && draft.has("connections")) {
+      return draft.number(line, value.text, ~0U) < imported_clients
+                 ? draft.ignore(line, path, "the model limits no long-lived connections")
+                 : draft.note(line, Fate::harmless, "the scenario has fewer clients");
+    }
     draft.take(line, field->option,
                field->type == Type::time     ? json_of(time_of(line, draft).value_or(Duration{}))
                : field->type == Type::number ? std::to_string(draft.number(line, value.text, ~0U))
                                              : json_of(value.text + "%"));
     const auto difference = std::ranges::find(differences, path, &Difference::path);
-    if (difference != differences.end())
-      draft.note(line, Fate::approximated, difference->text, difference->matters);
+    if (difference != differences.end()) draft.note(line, Fate::approximated, difference->text);
   } else if (is_check) {
     draft.take(line, "probe_type",
                json_of(value.key[0] == 't' && !has(value, "receive") ? "connect" : "status"));
     list_as_harmless(at(value, "receive"), draft);
   } else if (value.is(Value::Kind::array)) {
     for (const Value& each : value.children) {
-      const bool is_high = is_among(lower(at(each, "priority").text), "high 1");
-      if (&each == &value.children[0] && !is_high) read_fields(each, path, draft);
-      if (&each != &value.children[0] || is_high)
-        draft.note(directive_of(each, path), Fate::ignored, "only the first, usual one counts");
+      if (has_high_priority(each)) {
+        draft.inventory.list(id_of(each), path, {Fate::harmless, {}, "is for high priority"});
+      } else if (&each == first_usual(value)) {
+        read_fields(each, path, draft);
+      } else {
+        draft.inventory.list(id_of(each), path,
+                             {Fate::ignored, {}, "the model has only the first"});
+      }
     }
   } else {
     if (value.key.empty()) read_key(value, "priority", draft);
@@ -248,7 +254,10 @@ void read_route(const Resources::Route& route, Draft& draft) {
   if (has(action, "retry_policy") && route.host != &action)
     list_as_harmless(at(*route.host, "retry_policy"), draft);
   const Value& policy = at(has(action, "retry_policy") ? action : *route.host, "retry_policy");
-  if (!has(policy, "retry_on")) return;
+  if (!has(policy, "retry_on")) return list_as_harmless(policy, draft);
+  const bool lists_503 =
+      std::ranges::contains(at(policy, "retriable_status_codes").children, "503", &Value::text);
+  list_as_harmless(at(policy, "retriable_status_codes"), draft);
   Words conditions;
   const Value& retry_on = read_key(policy, "retry_on", draft);
   for (const std::string& word : split(retry_on.text, ", ")) {
@@ -257,10 +266,14 @@ void read_route(const Resources::Route& route, Draft& draft) {
     if (is_among(word, "5xx gateway-error reset")) conditions.push_back("timeout");
     if (is_among(word, "5xx gateway-error reset reset-before-request connect-failure"))
       conditions.push_back("connect");
-    if (is_among(word, "5xx gateway-error retriable-status-codes unavailable"))
+    if (is_among(word, "5xx gateway-error unavailable") ||
+        (word == "retriable-status-codes" && lists_503))
       conditions.push_back("status");
-    if (conditions.size() == known)
-      draft.inventory.list({retry_on.at, word}, "retry_on " + word, Matters::under_faults);
+    constexpr std::string_view of_other_errors =
+        "retriable-status-codes retriable-4xx refused-stream cancelled deadline-exceeded internal "
+        "resource-exhausted envoy-ratelimited http3-post-connect-failure";
+    if (conditions.size() == known && !is_among(word, of_other_errors))
+      draft.inventory.list({retry_on.at, word}, "retry_on " + word, rule_for({}, {}));
   }
   draft.take_conditions(directive_of(retry_on, "retry_policy.retry_on"), conditions);
   draft.set("retries", "1");
@@ -317,15 +330,16 @@ void read_rate_limit(const Value& limit, Draft& draft) {
     return draft.note(line, Fate::taken, "no limit without filter_enabled and filter_enforced");
   if (std::min(enabled, enforced) < Ratio{1, 1} || is_true(per_connection) ||
       draft.has("rate_limit"))
-    return draft.note(line, Fate::ignored, "only one bucket for all requests is modelled");
+    return draft.ignore(line, line.words[0], "the model has one bucket for all requests");
   // The option rate_limit.burst accepts no higher value.
   constexpr std::uint64_t max_burst = 1'000'000;
   if (burst == 0 || burst > max_burst || refill == 0 || interval.ns == 0)
-    return draft.note(line, Fate::ignored, "a bucket needs a refill and 1 to 1,000,000 tokens");
+    return draft.ignore(line, line.words[0], "a bucket needs a refill and 1 to 1,000,000 tokens");
   draft.take(line, "rate_limit.rate", json_of(to_text(Rate{refill, interval})));
   draft.take(line, "rate_limit.burst", std::to_string(burst));
-  draft.note(line, Fate::approximated, "tokens arrive evenly, where some versions add them at once",
-             refill > burst ? Matters::always : Matters::never);
+  if (refill > burst)
+    draft.note(line, Fate::approximated,
+               "tokens arrive evenly, where some versions add them at once");
 }
 
 // Any of `scopes` may replace the filter's configuration, and the last one wins. A filter other
@@ -414,20 +428,26 @@ void read_servers(const Value& cluster, Resources& resources, Draft& draft) {
                     draft.result.backend + ":80", 1, 0, false, true}};
 }
 
-bool mentions(const Value& value, std::string_view key) {
-  return value.key == key || std::ranges::any_of(value.children, [&](const Value& each) {
-           return mentions(each, key);
-         });
+// Returns whether the cluster speaks HTTP/2. Options of a protocol that are set stay unread.
+bool read_protocol(const Value& value, Draft& draft) {
+  bool is_http2 = false;
+  for (const Value& each : value.children) {
+    if (!each.key.ends_with("protocol_options") && each.key != "explicit_http_config") continue;
+    draft.inventory.mark_read(id_of(each));
+    is_http2 |= read_protocol(each, draft) || each.key == "http2_protocol_options";
+  }
+  return is_http2;
 }
 
 // Each limit is 1,024 by default. Over HTTP/1.1, each request needs a connection of its own.
 void complete_limits(const Value& cluster, Draft& draft) {
+  const bool is_http2 = read_protocol(cluster, draft);
   if (draft.has("connections")) return;
   const auto limit = [&](const char* option) {
     if (!draft.has(option)) draft.set(option, "1024");
     return std::stoull(std::ranges::find(draft.config.parts, option, &Setting::key)->json);
   };
-  if (mentions(cluster, "http2_protocol_options")) {
+  if (is_http2) {
     const auto is_limit = [](const Setting& each) {
       return is_among(each.key, "total_connections max_pending");
     };
@@ -458,13 +478,12 @@ void take_or_default(const Value& parent, std::string_view key, const std::strin
 
 // A budget overrides max_retries, which is a budget without a share.
 void read_retry_budget(const Value& cluster, Draft& draft) {
-  const std::vector<Value>& thresholds = at(cluster, "circuit_breakers.thresholds").children;
-  if (thresholds.empty() || !has(thresholds[0], "retry_budget") ||
-      is_among(lower(at(thresholds[0], "priority").text), "high 1")) {
+  const Value* thresholds = first_usual(at(cluster, "circuit_breakers.thresholds"));
+  if (thresholds == nullptr || !has(*thresholds, "retry_budget")) {
     if (draft.has("retry_budget")) draft.set("retry_budget.share.percent", "\"0%\"");
     return;
   }
-  const Value& budget = read_key(thresholds[0], "retry_budget", draft);
+  const Value& budget = read_key(*thresholds, "retry_budget", draft);
   take_or_default(budget, "budget_percent.value", "retry_budget.share.percent", Type::percent,
                   has(budget, "budget_percent") ? "0" : "20", draft);
   take_or_default(budget, "min_retry_concurrency", "retry_budget.share.min_concurrency",
@@ -488,17 +507,31 @@ void read_failure_percentage(const Value& outlier, Draft& draft) {
                   Type::number, "5", draft);
   if (hosts("failure_percentage_minimum_hosts") != hosts("success_rate_minimum_hosts")) {
     draft.note(directive_of(enforcing, enforcing.key), Fate::approximated,
-               "its minimum of hosts also holds for the success rate", Matters::under_faults);
+               "its minimum of hosts also holds for the success rate");
   }
 }
 
-// Whether the route matches any path, and so takes the traffic that the others leave.
-bool takes_remaining_traffic(const Resources::Route& route) {
-  return std::ranges::any_of(at(*route.host, "routes").children, [&](const Value& entry) {
+// A route that matches any path takes the traffic that the others leave.
+RouteChoice choice_of(const Resources::Route& route) {
+  RouteChoice choice{route.action->at, at(*route.action, "stat_prefix").text, false,
+                     to_json(*route.action) + to_json(at(*route.host, "retry_policy"))};
+  for (const Value& entry : at(*route.host, "routes").children) {
+    if (!encloses(entry, route.action)) continue;
     const Value& match = at(entry, "match");
-    return encloses(entry, route.action) && match.children.size() == 1 && has(match, "prefix") &&
-           at(match, "prefix").text.size() <= 1;
-  });
+    choice.name = at(match, has(match, "path") ? "path" : "prefix").text;
+    choice.takes_remaining_traffic =
+        match.children.size() == 1 && has(match, "prefix") && choice.name.size() <= 1;
+    choice.settings += to_json(at(entry, "typed_per_filter_config"));
+  }
+  return choice;
+}
+
+// Writes equal values alike, so that the table of rules can name a default.
+std::string scalar_text(const Value& value) {
+  if (value.is(Value::Kind::boolean)) return value.truth ? "true" : "false";
+  const std::optional<Duration> time = parse_duration(value.text).value;
+  const bool is_whole = time && value.text.ends_with('s') && time->ns % 1'000'000'000 == 0;
+  return is_whole ? std::to_string(time->ns / 1'000'000'000) + "s" : lower(value.text);
 }
 
 // Lists what `parent` holds. The walk enters what has been read, and what leads to a chosen object.
@@ -527,11 +560,12 @@ void list_keys(const Value& parent, const std::string& parent_name, const Resour
       draft.inventory.list(
           id_of(child),
           has(child, "name") ? parent_name + " " + at(child, "name").text : parent_name,
-          has_alternatives ? Matters::never : Matters::always);
+          has_alternatives ? Rule{Fate::harmless, {}, "belongs to another route"}
+                           : rule_for({}, {}));
     } else {
       draft.inventory.list(id_of(child),
                            parent_name.empty() ? child.key : parent_name + "." + child.key,
-                           matters_unless_among(child.key, harmless_keys));
+                           rule_for(envoy_rules(), {child.key, scalar_text(child)}));
     }
   }
 }
@@ -541,16 +575,23 @@ std::string read_policy(const Value& cluster, const Value* action, Draft& draft)
   if (!has(cluster, "lb_policy")) return "round_robin";
   const Directive line = directive_of(read_key(cluster, "lb_policy", draft), "lb_policy");
   std::string policy = lower(line.word(1));
+  const Options numbered{{"0", "round_robin"},
+                         {"1", "least_request"},
+                         {"2", "ring_hash"},
+                         {"3", "random"},
+                         {"5", "maglev"}};
+  if (numbered.contains(policy)) policy = numbered.at(policy);
   if (!is_among(policy, "round_robin least_request ring_hash maglev random"))
     draft.reject(line, line.word(1), "ROUND_ROBIN, LEAST_REQUEST, RING_HASH, MAGLEV or RANDOM");
   const bool hashes = is_among(policy, "ring_hash maglev");
   const bool lacks_hash = hashes && action != nullptr && !has(*action, "hash_policy");
   if (lacks_hash) policy = "weighted_random";
   draft.take(line, "policy", json_of(policy == "round_robin" ? "edf_weighted_" + policy : policy));
-  if (hashes) {
-    draft.note(line, Fate::approximated,
-               lacks_hash ? "the route has no hash_policy, so Envoy picks at random"
-                          : "hashes the workload's key");
+  if (action != nullptr) list_as_harmless(at(*action, "hash_policy"), draft);
+  if (lacks_hash) {
+    draft.note(line, Fate::taken, "the route has no hash_policy, so Envoy picks at random");
+  } else if (hashes) {
+    draft.note(line, Fate::approximated, "hashes the workload's key");
   }
   return policy;
 }
@@ -572,9 +613,10 @@ void read_envoy(Value root, Draft& draft) {
   resources.chosen.push_back(&cluster);
 
   const auto [begin, end] = resources.routes.equal_range(draft.result.backend);
-  const auto usual = std::find_if(
-      begin, end, [](const auto& each) { return takes_remaining_traffic(each.second); });
-  const auto route = usual != end ? usual : begin;
+  std::vector<RouteChoice> choices;
+  for (auto each = begin; each != end; ++each) choices.push_back(choice_of(each->second));
+  const auto route =
+      choices.empty() ? end : std::next(begin, static_cast<std::ptrdiff_t>(draft.choose(choices)));
   const std::string policy =
       read_policy(cluster, route == end ? nullptr : route->second.action, draft);
   if (route == end) {
@@ -589,20 +631,13 @@ void read_envoy(Value root, Draft& draft) {
     read_route(route->second, draft);
     read_http_filters(route->second, resources, draft);
   }
-  for (auto other = begin; other != end; ++other) {
-    if (other != route)
-      draft.note(
-          {other->second.action->at, {"route"}}, Fate::ignored,
-          "all requests take the route of line " + std::to_string(route->second.action->at.line));
-  }
   if (has(cluster, "outlier_detection")) {
     draft.set("outlier.rule", json_of("within_share"));
     draft.result.assumed.push_back(
         {"assumed_version", "the version is 1.28 or later; see the option outlier.rule"});
     if (has(cluster, "health_checks")) {
       draft.note(directive_of(at(cluster, "outlier_detection"), "outlier_detection"),
-                 Fate::approximated, "a passed health check does not end an ejection",
-                 Matters::under_faults);
+                 Fate::approximated, "a passed health check does not end an ejection");
     }
   }
   if (has(cluster, "common_lb_config.healthy_panic_threshold"))

@@ -1,6 +1,6 @@
 // Reads a haproxy.cfg, by sections 2, 4 and 5 of HAProxy's configuration manual.
 #include <algorithm>
-#include <charconv>
+#include <ranges>
 #include <utility>
 
 #include "sim/base/escape.h"
@@ -17,48 +17,48 @@ constexpr std::string_view section_words =
     "global defaults frontend backend listen resolvers peers userlist mailers cache program ring "
     "http-errors fcgi-app log-forward log-profile crt-store traces acme";
 
-constexpr std::array unmodelled{
-    Unmodelled{"cookie stick stick-table appsession use-server force-persist option:persist "
-               "option:prefer-last-server",
-               "the policy picks the server for every request"},
-    Unmodelled{"fullconn rate-limit", "only the limits of servers are modelled"},
-    Unmodelled{"http-reuse option:http-keep-alive",
-               "each request opens a connection to its server, unless you set keepalive"},
-    Unmodelled{"timeout:client option:abortonclose", "clients never go idle", Matters::never}};
-
 constexpr std::string_view check_options =
     "httpchk tcp-check mysql-check pgsql-check redis-check external-check ldap-check smtpchk "
     "ssl-hello-chk spop-check";
 
-// These concern the process, logs, TLS, the content of messages, or the way to the backend. They
-// do not decide which server gets a request, or when it fails.
-constexpr std::string_view harmless_keywords =
-    "daemon master-worker user group uid gid chroot pidfile nbthread cpu-map noreuseport node "
-    "description stats log log-* unique-id-* capture ssl-* tune.ssl.* ca-base crt-base "
-    "bind mode acl use_backend default_backend monitor-uri errorfile* errorloc* compression "
-    "option:httplog option:tcplog option:dontlog* option:log* option:forwardfor "
-    "timeout:client* timeout:http-request timeout:http-keep-alive "
-    "http-request:set-header http-request:add-header http-request:del-header "
-    "http-response:set-header http-response:add-header http-response:del-header "
-    "http-check:send http-check:expect http-check:connect tcp-check";
-// The same holds for these parameters of a server. Those of the second list have a value.
-constexpr std::string_view harmless_server_flags =
-    "ssl no-ssl check-ssl check-send-proxy send-proxy*";
-constexpr std::string_view harmless_server_settings =
-    "verify verifyhost ca-file crt sni check-sni ciphers ciphersuites ssl-min-ver ssl-max-ver "
-    "resolvers resolve-prefer init-addr";
-// The same holds for these parameters of `bind`, beside those of a server.
-constexpr std::string_view harmless_bind_flags =
-    "accept-proxy v4v6 v6only transparent defer-accept tfo strict-sni no-sslv3 no-tls* force-tls* "
-    "prefer-client-ciphers allow-0rtt";
-constexpr std::string_view harmless_bind_settings =
-    "alpn npn proto crt-list crl-file curves ecdhe name id interface mode user group uid gid";
+// These parameters of a server or a listener have a value that may look like a keyword.
+constexpr std::string_view parameters_with_values =
+    "verify verifyhost ca-file crt crt-list crl-file sni check-sni ciphers ciphersuites curves "
+    "ecdhe alpn npn proto resolvers resolve-prefer resolve-opts init-addr addr source cookie track "
+    "on-marked-up hash-key name interface mode user group";
+
+// Returns the words that name a directive without its "no", such as "option httplog".
+Words keyword_of(const Directive& line) {
+  const std::size_t first = line.words[0] == "no" ? 1 : 0;
+  Words keyword{line.word(first)};
+  if (is_among(keyword[0],
+               "option timeout http-request http-response http-after-response "
+               "http-check tcp-request tcp-response"))
+    keyword.push_back(line.word(first + 1));
+  return keyword;
+}
 
 // The reader cannot know whether an unknown parameter has a value. But a word that does not look
 // like a keyword, such as a number or a path, can only be one.
 bool looks_like_keyword(const std::string& word) {
   return !word.empty() && word[0] >= 'a' && word[0] <= 'z' &&
          word.find_first_of(" ./:=") == word.npos;
+}
+
+// Lists the parameter at `i` of a server or a listener, and moves `i` to its value if it has one.
+void list_parameter(const Directive& line, std::size_t& i, Draft& draft) {
+  const std::string& word = line.words[i];
+  if (is_among(word, parameters_with_values)) ++i;
+  if (!looks_like_keyword(word)) return;
+  const std::string owner = line.words[0] == "bind" ? "bind" : "server";
+  const Rule& rule = rule_for(haproxy_rules(), {owner, word});
+  constexpr std::string_view modelled =
+      "check backup disabled weight maxconn inter fastinter downinter slowstart on-marked-down";
+  if (rule.names.contains(owner + ":")) {
+    draft.inventory.list({line.at, word}, owner + " " + word, rule);
+  } else if (word.size() <= 3 || !draft.note_typo(line, {owner, word}, modelled)) {
+    draft.inventory.list({line.at, word}, owner + " " + word, rule_for({}, {}));
+  }
 }
 
 struct Section {
@@ -120,15 +120,14 @@ Words words_of(std::string_view line, Position at, Draft& draft) {
 void follow_condition(const Directive& line, std::vector<bool>& open, Draft& draft) {
   if (line.words[0] == ".if") {
     open.push_back(!open.empty() && open.back());
-    draft.note(line, Fate::approximated, "the condition counts as true");
+    draft.ignore(line, ".if", "Ballast evaluates no condition, and takes the first branch");
   } else if (is_among(line.words[0], ".elif .else .endif")) {
     if (open.empty())
       return draft.problems.add(ErrorCode::syntax, line.at, line.words[0] + " has no .if");
     open.back() = true;
     if (line.words[0] == ".endif") open.pop_back();
   } else {
-    draft.inventory.list({line.at}, line.words[0],
-                         matters_unless_among(line.words[0], ".diag .notice .warning"));
+    draft.inventory.list({line.at}, line.words[0], rule_for(haproxy_rules(), line.words));
   }
 }
 
@@ -169,43 +168,36 @@ std::vector<Section> sections_of(std::string_view text, std::uint32_t source, Dr
   return sections;
 }
 
+// The lines that hold for the backend's clients. Each may be null.
+struct Frontend {
+  const Directive* limit = nullptr;
+  const Directive* client_timeout = nullptr;
+};
+
 class Backend {
  public:
   explicit Backend(Draft& draft) : draft_(draft) {}
 
   void add(const Directive& line) {
-    const std::size_t skip = line.words[0] == "no" ? 1 : 0;
-    std::string name = line.word(skip);
+    const Words keyword = keyword_of(line);
+    std::string name = joined(keyword, ":");
     if (name == "server" || name == "server-template") return add_server(line);
     if (name == "default-server") {
       read_parameters(line, 1, default_server_);
       return draft_.note(line, Fate::taken, "for the servers after it");
     }
-    if (name == "option" || name == "timeout") name += ":" + line.word(skip + 1);
+    if (is_among(keyword[0], "http-check tcp-check")) return check_steps_.push_back(&line);
+    const Fate fate = rule_for(haproxy_rules(), keyword).fate;
     if (name == "contimeout") name = "timeout:connect";
     if (name == "srvtimeout") name = "timeout:server";
-    if (name == "maxconn") return read_frontend_limit(line);
-    if (is_among(name, "http-check tcp-check")) return check_steps_.push_back(&line);
-    if (name.starts_with("option:") && is_among(name.substr(7), check_options)) name = "check";
-    if (name == "http-request" && line.word(1) == "disable-l7-retry") name = line.word(1);
-    if (is_among(name, "option:http-server-close option:httpclose"))
-      return draft_.note(line, Fate::taken, "a connection for each request");
-    for (const auto& [names, reason, matters] : unmodelled) {
-      if (is_among(name, names)) return draft_.note(line, Fate::ignored, reason, matters);
-    }
-    if (is_among(name,
-                 "mode balance hash-type hash-balance-factor retries retry-on timeout:connect "
-                 "timeout:server timeout:tunnel timeout:queue timeout:check option:redispatch "
-                 "option:allbackups check disable-l7-retry")) {
-      if (const Directive* earlier = std::exchange(last_[name], &line))
-        draft_.note(*earlier, Fate::ignored, "line " + std::to_string(line.at.line) + " holds",
-                    Matters::never);
-      return;
-    }
-    if (line.word(skip) == "option")
-      draft_.note_typo(line, line.word(skip + 1), "redispatch allbackups");
-    if (line.words[0] == "timeout")
-      draft_.note_typo(line, line.word(1), "connect server queue check");
+    if (keyword[0] == "option" && is_among(keyword[1], check_options)) name = "check";
+    if (keyword[0] == "option" &&
+        is_among(keyword[1], "http-keep-alive http-server-close httpclose"))
+      name = "closing";
+    if (fate == Fate::taken) last_[name] = &line;
+    if (fate != Fate::ignored) return;
+    if (keyword[0] == "option") draft_.note_typo(line, keyword, "redispatch allbackups");
+    if (keyword[0] == "timeout") draft_.note_typo(line, keyword, "connect server queue check");
     constexpr std::array<std::string_view, 7> known{
         "balance", "retries", "retry-on", "timeout", "server", "default-server", "hash-type"};
     if (const std::string_view meant = closest_spelling(name, known); !meant.empty())
@@ -213,24 +205,33 @@ class Backend {
                           "unknown keyword " + in_quotes(utf8(name)), std::string(meant));
   }
 
-  // A connection of TCP is a tunnel from its start, and one of HTTP only after an upgrade.
-  void read_tunnel(const Directive& tunnel, bool is_tcp) {
-    if (!is_tcp || draft_.duration(tunnel, tunnel.word(2), millisecond).ns == 0)
-      return draft_.note(tunnel, Fate::ignored, "applies to no request", Matters::never);
-    if (const Directive* server = std::exchange(last_["timeout:server"], &tunnel))
-      draft_.note(*server, Fate::ignored, "timeout tunnel replaces it", Matters::never);
+  Duration timeout_of(const Directive& line) {
+    return draft_.duration(line, line.word(line.words[0] == "timeout" ? 2 : 1), millisecond);
   }
 
-  void finish() {
-    if (const Directive* line = last_["balance"]) read_policy(*line);
-    for (const char* name : {"hash-type", "hash-balance-factor"}) {
-      if (last_[name] != nullptr && !draft_.result.remarks.contains(last_[name]->at))
-        draft_.note(*last_[name], Fate::ignored, "has no effect on this policy", Matters::never);
+  // A connection of TCP is a tunnel from its start, and one of HTTP only after an upgrade. Without
+  // a timeout for tunnels, both sides are idle while the server works, so the shorter one expires.
+  void choose_timeout_of_tcp(const Directive* of_client) {
+    const Directive*& server = last_["timeout:server"];
+    const auto is_set = [&](const Directive* line) { return line && timeout_of(*line).ns > 0; };
+    if (const Directive* tunnel = last_["timeout:tunnel"]; is_set(tunnel)) {
+      server = tunnel;
+    } else if (is_set(of_client) &&
+               (!is_set(server) || timeout_of(*of_client) < timeout_of(*server))) {
+      server = of_client;
     }
+  }
+
+  void finish(const Frontend& frontend) {
+    if (const Directive* line = last_["balance"]) read_policy(*line);
     const Directive* mode = last_["mode"];
     const bool is_tcp = mode == nullptr || mode->word(1) == "tcp";
-    if (is_tcp) draft_.pin_connections();
-    if (const Directive* tunnel = last_["timeout:tunnel"]) read_tunnel(*tunnel, is_tcp);
+    if (is_tcp) {
+      draft_.pin_connections();
+      choose_timeout_of_tcp(frontend.client_timeout);
+    } else {
+      read_reuse();
+    }
     if (mode != nullptr) {
       if (!is_among(mode->word(1), "tcp http")) draft_.reject(*mode, mode->word(1), "tcp or http");
       draft_.note(*mode, Fate::taken, mode->word(1) == "tcp" ? "connections" : "single requests");
@@ -241,17 +242,15 @@ class Backend {
                                     {"timeout:check", "probe_timeout"}}) {
       const Directive* line = last_[name];
       if (line == nullptr) continue;
-      const std::string word = line->word(line->words[0] == "timeout" ? 2 : 1);
-      const Duration time = draft_.duration(*line, word, millisecond);
+      const Duration time = timeout_of(*line);
       if (time.ns == 0) {
         draft_.note(*line, Fate::taken, "0 leaves it unset");
       } else if (line->word(1) == "check" && longest_interval_.ns == 0) {
-        draft_.note(*line, Fate::ignored, "no server is checked", Matters::never);
+        draft_.note(*line, Fate::harmless, "no server is checked");
       } else {
         draft_.take(*line, key, json_of(time));
         if (line->word(1) == "check" && time < longest_interval_ && last_["check"] != nullptr)
-          draft_.note(*line, Fate::approximated, "before 3.2.1, HAProxy may wait as long as inter",
-                      Matters::under_faults);
+          draft_.note(*line, Fate::approximated, "before 3.2.1, HAProxy may wait as long as inter");
       }
     }
     read_retries();
@@ -259,37 +258,71 @@ class Backend {
       read_check(*line);
     else if (line != nullptr)
       draft_.note(*line, Fate::taken, "a check only connects");
-    if (const Directive* line = last_["disable-l7-retry"]) {
+    if (const Directive* line = last_["http-request:disable-l7-retry"]) {
       draft_.spare_posts();
-      const bool is_post = line->word(2) == "if" && line->word(3) == "METH_POST";
-      draft_.note(*line, is_post ? Fate::taken : Fate::approximated, "for POST",
-                  Matters::under_faults);
+      if (line->words.size() == 4 && line->word(2) == "if" && line->word(3) == "METH_POST") {
+        draft_.note(*line, Fate::taken, "for POST");
+      } else {
+        draft_.ignore(*line, "http-request disable-l7-retry", "the model knows only METH_POST");
+      }
     }
+    if (frontend.limit != nullptr) read_frontend_limit(*frontend.limit, is_tcp);
     if (const Directive* line = last_["option:allbackups"])
       draft_.take(*line, "all_backups", line->words[0] == "no" ? "false" : "true");
   }
 
  private:
-  // Few requests stay open for longer than the 20 s of a fault.
-  void read_frontend_limit(const Directive& line) {
-    const Answers& answers = draft_.answers;
-    const Rate rate = *parse_rate(answers.rate.empty() ? "100/s" : answers.rate).value;
-    std::uint64_t limit = 0;
-    const std::string word = line.word(1);
-    std::from_chars(word.data(), word.data() + word.size(), limit);
-    const bool is_ample = answers.log.empty() && Wide{limit} * static_cast<Wide>(rate.per.ns) >=
-                                                     Wide{rate.count} * 20'000'000'000;
-    draft_.note(line, Fate::ignored, "only the limits of servers are modelled",
-                is_ample ? Matters::never : Matters::always);
+  // A request is the first of its client's connection, and only `always` lets that reuse another.
+  void read_reuse() {
+    const Directive *reuse = last_["http-reuse"], *closing = last_["closing"];
+    const bool closes =
+        closing != nullptr && closing->words[0] != "no" && closing->word(1) != "http-keep-alive";
+    if (reuse != nullptr && reuse->word(1) == "always" && !closes)
+      return draft_.take(*reuse, "keepalive", "1000000");
+    for (const Directive* line : {reuse, closing}) {
+      if (line != nullptr) draft_.note(*line, Fate::taken, "a connection for each request");
+    }
+  }
+
+  // Further clients wait until they are accepted, and no timeout of HAProxy runs for them.
+  void read_frontend_limit(const Directive& line, bool is_tcp) {
+    const std::uint64_t limit = draft_.number(line, line.word(1));
+    if (is_tcp && limit < imported_clients)
+      return draft_.ignore(line, "maxconn", "the model limits no long-lived connections");
+    if (is_tcp) return draft_.note(line, Fate::harmless, "the scenario has fewer clients");
+    if (std::ranges::any_of(draft_.servers,
+                            [](const Server& each) { return each.max_connections > 0; })) {
+      return draft_.note(line, Fate::approximated,
+                         "requests beyond it wait in the queue, and not to be accepted");
+    }
+    draft_.take(line, "total_connections", std::to_string(limit));
+    draft_.set("queue_timeout", "null");
+  }
+
+  // The model's servers answer a check with 200, or else with 503 and no body.
+  void read_expectation(const Directive& line) {
+    const bool is_negated = line.word(2) == "!";
+    const std::string match = line.word(is_negated ? 3 : 2), value = line.word(is_negated ? 4 : 3);
+    const bool is_status = is_among(match, "status rstatus");
+    const bool has_5xx = std::ranges::any_of(split(value, "^(|,-"), [](const std::string& each) {
+      return !std::string_view("1234").contains(each[0]) && !each.starts_with("[2");
+    });
+    if (is_status ? has_5xx == is_negated : is_among(match, "string rstring") && !is_negated) {
+      draft_.note(line, Fate::taken, "a 503 fails the check");
+    } else {
+      draft_.ignore(line, "http-check expect", "in the model, a check fails if it gets a 503");
+    }
   }
 
   // Patroni answers on port 8008, where only the primary passes "/".
   void read_check(const Directive& option) {
     if (longest_interval_.ns == 0)
-      return draft_.note(option, Fate::ignored, "no server is checked", Matters::never);
+      return draft_.note(option, Fate::harmless, "no server is checked");
     Words words = option.words;
-    for (const Directive* step : check_steps_)
-      words.insert(words.end(), step->words.begin(), step->words.end());
+    for (const Directive* step : check_steps_) {
+      words.append_range(step->words);
+      if (step->words[0] == "http-check" && step->word(1) == "expect") read_expectation(*step);
+    }
     const auto mentions = [&](std::string_view list) {
       return std::ranges::any_of(words, [&](const std::string& each) {
         return is_among(each.substr(0, each.find('?')), list);
@@ -313,25 +346,24 @@ class Backend {
                                           : "status"));
     if (!draft_.is_patroni &&
         (wants_primary || mentions("/replica /sync /async role:master role:slave")))
-      draft_.note(
-          option, Fate::approximated,
+      draft_.ignore(
+          option, "option " + option.word(1),
           "these servers have no roles, so all pass; a store and probe_type can model them");
     if (option.word(1) == "external-check")
-      draft_.note(option, Fate::approximated, "as if it asked the server", Matters::under_faults);
+      draft_.note(option, Fate::approximated, "as if it asked the server");
   }
 
   void read_retries() {
     if (const Directive* line = last_["retries"]) {
       const std::uint64_t count = draft_.number(*line, line->word(1));
       draft_.take(*line, "retries", std::to_string(std::min<std::uint64_t>(count, 1'000)));
-      if (count > 1'000)
-        draft_.note(*line, Fate::approximated, "at most 1,000", Matters::under_faults);
+      if (count > 1'000) draft_.note(*line, Fate::approximated, "at most 1,000");
     }
     if (const Directive* line = last_["option:redispatch"]) {
       const bool is_off = line->words[0] == "no" || line->word(2) == "0";
       draft_.take(*line, "retry_to", json_of(is_off ? "same" : "redispatch"));
       if (!is_off && !line->word(2).empty() && line->word(2) != "-1")
-        draft_.note(*line, Fate::approximated, "as without an interval", Matters::under_faults);
+        draft_.ignore(*line, "option redispatch", "the model has only the default interval");
     }
     const Directive* line = last_["retry-on"];
     if (line == nullptr) return;
@@ -343,7 +375,7 @@ class Backend {
       if (all || word == "conn-failure") conditions.push_back("connect");
       if (all || word == "empty-response") conditions.push_back("reset");
       if (all || word == "response-timeout") conditions.push_back("timeout");
-      if (all || (is_status && word[0] == '5')) conditions.push_back("status");
+      if (all || word == "503") conditions.push_back("status");
       if (!all && !is_status &&
           !is_among(word,
                     "none conn-failure empty-response response-timeout junk-response "
@@ -394,7 +426,8 @@ class Backend {
       draft_.reject(type, function, "sdbm, djb2, wt6, crc32 or none");
     draft_.note(balance, Fate::taken, "policy");
     draft_.note(type, Fate::taken, "policy");
-    if (function == "none" && !by_source) draft_.note(type, Fate::approximated, "with sdbm");
+    if (function == "none" && !by_source)
+      draft_.ignore(type, "hash-type", "the model hashes with sdbm in place of none");
     draft_.set(path + "function",
                json_of(by_source            ? "source"
                        : function == "none" ? "sdbm"
@@ -461,29 +494,10 @@ class Backend {
         if (line.word(++i) != "shutdown-sessions")
           draft_.reject(line, line.word(i), "shutdown-sessions");
         server.shared["on_marked_down"] = json_of("end_requests");
-      } else if (is_among(word,
-                          "cookie id minconn track "
-                          "on-marked-up hash-key agent-check")) {
-        draft_.note(line, Fate::ignored, "without " + word);
-        if (word != "agent-check") ++i;
-      } else if (is_among(word, harmless_server_settings)) {
-        draft_.inventory.list({line.at, word}, line.words[0] + " " + word, Matters::never);
-        ++i;
       } else {
-        list_unknown_parameter(line, word);
+        list_parameter(line, i, draft_);
       }
     }
-  }
-
-  void list_unknown_parameter(const Directive& line, const std::string& word) {
-    if (!looks_like_keyword(word)) return;
-    const Matters matters = matters_unless_among(word, harmless_server_flags);
-    const bool is_typo =
-        matters != Matters::never && word.size() > 3 &&
-        draft_.note_typo(line, word,
-                         "check backup disabled weight maxconn inter fastinter downinter slowstart "
-                         "on-marked-down");
-    if (!is_typo) draft_.inventory.list({line.at, word}, line.words[0] + " " + word, matters);
   }
 
   void add_server(const Directive& line) {
@@ -521,48 +535,87 @@ class Backend {
   Duration longest_interval_;  // 0 if no server is checked
 };
 
-// The address of a listener is harmless, but a parameter such as maxconn is not.
-void list_bind_parameters(const Directive& line, Draft& draft) {
-  for (std::size_t i = 2; i < line.words.size(); ++i) {
-    const std::string& word = line.words[i];
-    if (is_among(word, harmless_server_settings) || is_among(word, harmless_bind_settings)) {
-      ++i;
-    } else if (looks_like_keyword(word) && word != "ssl" &&
-               matters_unless_among(word, harmless_bind_flags) != Matters::never) {
-      draft.inventory.list({line.at, word}, "bind " + word, Matters::always);
+void list_directive(const Directive& line, Draft& draft) {
+  for (std::size_t i = 2; line.words[0] == "bind" && i < line.words.size(); ++i)
+    list_parameter(line, i, draft);
+  const Words keyword = keyword_of(line);
+  draft.inventory.list({line.at}, (line.words[0] == "no" ? "no " : "") + joined(keyword, " "),
+                       rule_for(haproxy_rules(), keyword));
+}
+
+// Returns the lines of a section, after those that it inherits.
+std::vector<const Directive*> lines_of(const Section& own, const std::vector<Section>& sections) {
+  std::vector chain{&own};
+  while (chain.back()->defaults) chain.push_back(&sections[*chain.back()->defaults]);
+  std::vector<const Directive*> lines;
+  for (const Section* section : chain | std::views::reverse) {
+    for (const Directive& line : section->lines) lines.push_back(&line);
+  }
+  return lines;
+}
+
+// A limit of 0 is none, and that of `global` also bounds each frontend.
+Frontend frontend_of(const Section& section, const std::vector<Section>& sections, Draft& draft) {
+  Frontend frontend;
+  const auto limit_of = [&](const Directive* line) {
+    const std::uint64_t limit = line == nullptr ? 0 : draft.number(*line, line->word(1));
+    return limit == 0 ? UINT64_MAX : limit;
+  };
+  for (const Directive* line : lines_of(section, sections)) {
+    const std::string name = joined(keyword_of(*line), ":");
+    if (is_among(name, "timeout:client clitimeout")) frontend.client_timeout = line;
+    if (name == "maxconn") frontend.limit = line;
+  }
+  for (const Section& global : sections) {
+    for (const Directive& line : global.lines) {
+      if (global.head.words[0] == "global" && line.words[0] == "maxconn" &&
+          limit_of(&line) < limit_of(frontend.limit))
+        frontend.limit = &line;
     }
   }
+  if (limit_of(frontend.limit) == UINT64_MAX) frontend.limit = nullptr;
+  return frontend;
 }
 
-void list_directive(const Directive& line, Draft& draft) {
-  if (line.words[0] == "bind") list_bind_parameters(line, draft);
-  const std::size_t first = line.words[0] == "no" ? 1 : 0;
-  Words keyword{line.word(first)};
-  if (is_among(keyword[0], "option timeout http-request http-response http-check tcp-request"))
-    keyword.push_back(line.word(first + 1));
-  draft.inventory.list({line.at}, (first == 1 ? "no " : "") + joined(keyword, " "),
-                       matters_unless_among(joined(keyword, ":"), harmless_keywords));
+// Returns the section that takes the clients of the backend: a frontend, or else the backend.
+const Section& entrance_of(const Section& backend, const std::vector<Section>& sections,
+                           Draft& draft) {
+  std::vector<const Section*> entrances;
+  std::vector<RouteChoice> routes;
+  for (const Section& section : sections) {
+    if (!is_among(section.head.words[0], "frontend listen")) continue;
+    bool is_default = &section == &backend, leads_there = is_default;
+    for (const Directive* line : lines_of(section, sections)) {
+      // A name with % is computed for each request, so it may be that of the backend.
+      if (!is_among(line->words[0], "use_backend default_backend") ||
+          (line->word(1) != draft.result.backend && !line->word(1).contains('%')))
+        continue;
+      leads_there = true;
+      is_default |= line->words.size() == 2;
+    }
+    if (!leads_there) continue;
+    const auto [limit, timeout] = frontend_of(section, sections, draft);
+    entrances.push_back(&section);
+    routes.push_back({section.head.at, section.head.word(1), is_default,
+                      formatted("{} {}", limit == nullptr ? "" : limit->words.back(),
+                                timeout == nullptr ? "" : timeout->words.back())});
+  }
+  return entrances.empty() ? backend : *entrances[draft.choose(routes)];
 }
 
-// Lists each line of the sections that the backend's requests pass, and of their defaults. Any
-// other section is listed as a whole.
-void list_sections(const std::vector<Section>& sections, const Section& backend, Draft& draft) {
-  // A name with % is computed for each request, so it may be that of the backend.
-  const auto leads_there = [&](const Directive& line) {
-    return is_among(line.words[0], "use_backend default_backend") &&
-           (line.word(1) == draft.result.backend || line.word(1).find('%') != std::string::npos);
-  };
-  // Defaults come before the sections that inherit from them, so the loop runs backwards.
-  std::vector<bool> is_inherited(sections.size());
-  for (std::size_t i = sections.size(); i-- > 0;) {
-    const Section& section = sections[i];
-    if (&section == &backend || is_inherited[i] || section.head.words[0] == "global" ||
-        std::ranges::any_of(section.lines, leads_there)) {
-      if (section.defaults && section.head.words[0] != "global")
-        is_inherited[*section.defaults] = true;
+// Lists each line that the backend's requests pass. Any other section is listed as a whole.
+void list_sections(const std::vector<Section>& sections, const Section& backend,
+                   const Section& entrance, Draft& draft) {
+  std::set<const Directive*> on_path;
+  on_path.insert_range(lines_of(backend, sections));
+  on_path.insert_range(lines_of(entrance, sections));
+  for (const Section& section : sections) {
+    if (section.head.words[0] == "global" ||
+        (!section.lines.empty() && on_path.contains(&section.lines.front()))) {
       for (const Directive& line : section.lines) list_directive(line, draft);
     } else {
-      draft.inventory.list({section.head.at}, joined(section.head.words, " "), Matters::never);
+      draft.inventory.list({section.head.at}, section.head.words[0] + " " + section.head.word(1),
+                           {Fate::harmless, {}, "belongs to another route"});
     }
   }
 }
@@ -588,25 +641,14 @@ void read_haproxy(std::string_view text, std::uint32_t source, Draft& draft) {
   }
   const std::optional<std::size_t> chosen = draft.choose(names, {source}, "backend with servers");
   if (!chosen) return;
-  std::vector chain{backends[*chosen]};
-  while (chain.back()->defaults) chain.push_back(&sections[*chain.back()->defaults]);
+  const Section& section = *backends[*chosen];
+  const Section& entrance = entrance_of(section, sections, draft);
   Backend backend(draft);
-  for (auto section = chain.rbegin(); section != chain.rend(); ++section) {
-    for (const Directive& line : (*section)->lines) backend.add(line);
-  }
-  backend.finish();
-  list_sections(sections, *backends[*chosen], draft);
-  for (const Section& section : sections) {
-    if (!is_among(section.head.words[0], "global frontend")) continue;
-    for (const Directive& line : section.lines) {
-      if (line.words[0] == "maxconn") backend.add(line);
-      if (line.words[0] == "use_backend" && line.word(1) == names[*chosen])
-        draft.note(line, Fate::ignored, "the workload is what reaches this backend",
-                   Matters::never);
-    }
-  }
+  for (const Directive* line : lines_of(section, sections)) backend.add(*line);
+  backend.finish(frontend_of(entrance, sections, draft));
+  list_sections(sections, section, entrance, draft);
   draft.result.logged.servers = {names[*chosen]};
-  if (!draft.has("connections"))
+  if (!draft.has("connections") && !draft.has("keepalive"))
     draft.result.assumed.push_back(
         {"assumed_new_connections",
          "each request comes on a new connection, and so opens one to its server"});

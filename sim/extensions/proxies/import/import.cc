@@ -55,16 +55,16 @@ std::uint64_t servers_behind(const Server& server, Draft& draft) {
 
 // Gives all servers the options of the first that has any.
 void share_options(Draft& draft) {
-  const auto model =
-      std::ranges::find_if(draft.servers, [](const Server& each) { return !each.shared.empty(); });
+  const auto model = std::ranges::find_if(
+      draft.servers, [](const Server& each) { return !each.shared.empty() && !each.is_disabled; });
   if (model == draft.servers.end()) return;
   const std::uint32_t line = model->directive.at.line;
   for (const auto& [path, json] : model->shared) draft.set(path, json, line);
   for (const Server& server : draft.servers) {
-    if (server.shared == model->shared) continue;
-    draft.note(server.directive, Fate::approximated,
-               "all servers have the health rules of line " + std::to_string(line),
-               Matters::under_faults);
+    if (server.shared != model->shared && !server.is_disabled) {
+      draft.ignore(server.directive, "server health",
+                   "in the model, all servers have those of line " + std::to_string(line));
+    }
   }
 }
 
@@ -100,13 +100,10 @@ void list_servers(Draft& draft) {
     draft.note(server.directive, Fate::taken,
                count == 1 ? first : first + " to n" + std::to_string(addresses.size() + 1));
     if (server.is_disabled) draft.note(server.directive, Fate::taken, "gets no requests");
-    if (is_pinned && server.max_connections > 0)
-      draft.note(server.directive, Fate::approximated, "no limit of long-lived connections",
-                 server.max_connections < 100 ? Matters::always : Matters::never);
-    if (count > 1)
-      draft.note(server.directive, Fate::approximated, "the addresses are made up",
-                 draft.logged_key == "none" && draft.result.product != "envoy" ? Matters::never
-                                                                               : Matters::always);
+    if (is_pinned && server.max_connections > 0 && server.max_connections < imported_clients)
+      draft.ignore(server.directive, "server limit", "the model limits no long-lived connections");
+    if (count > 1 && (draft.logged_key != "none" || draft.result.product == "envoy"))
+      draft.note(server.directive, Fate::approximated, "the addresses are made up");
   }
   share_options(draft);
   draft.set("addresses", "[" + joined(addresses, ", ") + "]");
@@ -178,7 +175,8 @@ Load load_of(Draft& draft) {
     assumed.push_back({"assumed_single_backend", "every request of the log went to this backend"});
   assumed.push_back(
       {"assumed_environment",
-       "servers are equally fast and 100us away; clients wait 5 minutes and do not retry"});
+       "servers are equally fast and 100us away, and their errors are 503s; clients wait 5 minutes "
+       "and do not retry"});
 
   const std::string workers =
       std::to_string(answers.concurrency.value_or(is_recorded ? 10'000 : 8));
@@ -191,7 +189,8 @@ Load load_of(Draft& draft) {
           "\"arrivals\": { " + arrivals + " }" + (has_log ? "" : ", \"keys\": 1000")};
 }
 
-// The groups after the proxy. Patroni's ttl is 30 s, and its replication asynchronous.
+// The groups after the proxy. Patroni's ttl is 30 s, its retry_timeout 10 s, and its replication
+// asynchronous.
 std::string servers_text(const Draft& draft, const Load& load) {
   const std::string head = R"("server": { "count": )" + std::to_string(draft.result.servers);
   if (draft.is_patroni)
@@ -200,7 +199,8 @@ std::string servers_text(const Draft& draft, const Load& load) {
                   "detector": { "interval": "1s", "timeout": "3s" } } },
     "monitor": { "count": 3, "algorithm": "replica_monitor" },
     "store": { "count": 3, "algorithm": "raft" },
-    "cell": { "count": 2, "algorithm": "lock_service", "config": { "lock_delay": "0s" } },
+    "cell": { "count": 2, "algorithm": "lock_service",
+      "config": { "lock_delay": "0s", "renewal_timeout": "10s" } },
     "patroni": { "algorithm": "lock_client", "config": { "hold_limit": "30s" } })";
   return head + R"(, "algorithm": "endpoint",
                 "config": { )" +
@@ -242,10 +242,13 @@ std::string scenario_text(const std::string& file, const std::string& proxy, Dra
   Words caveats;
   for (const auto& [at, remark] : result.remarks) {
     if (remark.fate == Fate::taken) continue;
-    const std::string what = formatted("{}: {} ({})", to_text(remark.fate), remark.directive,
+    const std::string what = formatted("{}: {} ({})", name_of(remark.fate), remark.directive,
                                        joined(remark.reasons, "; "));
-    if (remark.is_warning) caveats.push_back("\n    " + json_of(what));
-    if (!remark.is_warning) text += formatted("// Line {} is {}\n", at.line, what);
+    if (remark.can_change_answer()) {
+      caveats.push_back("\n    " + json_of(what));
+    } else {
+      text += formatted("// On {}, {}\n", visible(result.place(at)), what);
+    }
   }
   text += "{\n  \"name\": " + json_of(result.backend) + ",\n";
   if (!caveats.empty() && !draft.answers.is_real)
@@ -257,13 +260,18 @@ std::string scenario_text(const std::string& file, const std::string& proxy, Dra
     "balancer": )";
   return text + proxy + ",\n    " + servers_text(draft, load) + "\n  },\n" + fault_text(draft) +
          "  \"workload\": { " + load.workload +
-         (draft.answers.is_real ? R"(, "start": "0s")" : "") +
-         R"(, "clients": 100, "timeout": "300s" }
+         (draft.answers.is_real ? R"(, "start": "0s")" : "") + R"(, "clients": )" +
+         std::to_string(imported_clients) + R"(, "timeout": "300s" }
 }
 )";
 }
 
 }  // namespace
+
+std::string Imported::place(Position at) const {
+  const auto file = included_files.find(at.source);
+  return formatted("line {}{}", at.line, file == included_files.end() ? "" : " of " + file->second);
+}
 
 bool is_proxy_configuration(std::string_view text) {
   Problems ignored;
@@ -283,7 +291,7 @@ std::optional<Imported> import_proxy(const std::string& file, std::string_view t
   if (product == "haproxy") {
     read_haproxy(text, source, draft);
   } else if (product == "nginx") {
-    read_nginx(text, source, draft);
+    read_nginx(file, text, source, draft);
   } else if (product.empty()) {
     problems.add(ErrorCode::syntax, {source},
                  "expected a configuration of HAProxy, nginx or Envoy");

@@ -34,6 +34,7 @@ struct LogOptions {
 // The user's answers to what no configuration says. An empty answer is assumed or asked for.
 struct Answers {
   std::string backend = {};
+  std::string route = {};                     // a path, a name or the number of a line
   std::optional<std::uint64_t> servers = {};  // behind each name of DNS
   std::optional<Duration> service = {};
   std::optional<std::uint64_t> concurrency = {};
@@ -50,26 +51,24 @@ struct Answers {
   std::uint64_t servers_in_log = 1;
 };
 
-enum class Fate : std::uint8_t { taken, approximated, ignored };
-constexpr std::string_view to_text(Fate fate) {
-  return std::array{"taken", "approximated", "ignored"}[static_cast<std::size_t>(fate)];
-}
-
-// When a directive that is not taken can change the answer.
-enum class Matters : std::uint8_t { always, under_faults, never };
+// A directive is modelled, exactly or with a known difference, or it is harmless, or it is neither.
+BALLAST_ENUM(Fate, taken, approximated, harmless, ignored);
 
 struct Remark {
+  // An ignored directive has only its name here, because its values may be passwords.
   std::string directive;
   Fate fate = Fate::taken;
   Words reasons = {};
-  bool is_warning = false;  // it can change the answer of this scenario
+
+  bool can_change_answer() const { return fate == Fate::approximated || fate == Fate::ignored; }
 };
 
 struct Imported {
   std::string product;
   std::string backend;
   std::size_t servers = 0;
-  std::size_t active_servers = 0;  // These are neither backups nor disabled.
+  std::size_t active_servers = 0;                       // These are neither backups nor disabled.
+  std::map<std::uint32_t, std::string> included_files;  // by Position::source
   // An unread parameter has a remark of its own, at the position of its directive.
   std::multimap<Position, Remark> remarks;
   // Each code begins with "assumed_", which sets these apart among the notes of a scenario.
@@ -81,6 +80,9 @@ struct Imported {
   // them at the same phase. It therefore starts at a random moment before this time, which is one
   // interval of the checks. Everything else must come that much later. The time is 0 for a model.
   Duration head_start;
+
+  // Returns "line 3", or "line 3 of sites/shop.conf".
+  std::string place(Position at) const;
 };
 
 // Whether the text looks like the configuration of a proxy, and not like a scenario.

@@ -1,239 +1,80 @@
-// Reads an nginx.conf, or the output of `nginx -T`, in which a comment announces each file.
-#include <fnmatch.h>
-
+// Takes one upstream of nginx, and one of the routes that lead to it.
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
-#include "sim/extensions/proxies/import/draft.h"
+#include "sim/extensions/proxies/import/nginx_files.h"
 
 namespace ballast::importing {
 namespace {
 
 constexpr Duration second{1'000'000'000};
-constexpr std::size_t max_depth = 40;
-constexpr std::size_t max_steps = 5'000'000;  // includes can multiply a small file
 
-// These concern the process, logs, TLS, the content of messages, or the way to the upstream. They
-// do not decide which server gets a request, or when it fails.
-constexpr std::string_view harmless_directives =
-    "user pid daemon master_process load_module worker_processes worker_cpu_affinity use "
-    "multi_accept error_log access_log log_* ssl_* proxy_ssl_* listen server_name* server_tokens "
-    "root index types* default_type charset sendfile tcp_nopush tcp_nodelay gzip* map set expires "
-    "add_header proxy_set_header proxy_hide_header proxy_redirect proxy_http_version fastcgi_param "
-    "uwsgi_param scgi_param fastcgi_keep_conn keepalive* limit_req_zone limit_conn_zone";
-
-struct Block : Directive {
-  std::vector<Block> inside = {};
-};
-
-// Makes a block for each file, whose one word is the file's path.
-class Parser {
- public:
-  Parser(std::string_view text, std::uint32_t source, Problems& problems)
-      : rest_(text), at_{source, 1, 1}, problems_(problems) {}
-
-  std::vector<Block> files() && {
-    constexpr std::string_view announcement = "# configuration file ";
-    while (!rest_.empty() && open_.size() <= max_depth) {
-      const char c = rest_[0];
-      if (c == '#' || (at_.column == 1 && rest_.starts_with("nginx: "))) {
-        const std::string_view line = rest_.substr(0, rest_.find_first_of("\r\n"));
-        if (at_.column == 1 && line.starts_with(announcement) && line.ends_with(':'))
-          begin_file(line.substr(announcement.size(), line.size() - announcement.size() - 1));
-        for (std::size_t i = 0; i < line.size(); ++i) next();
-      } else if (c == ';' || c == '{' || c == '}') {
-        punctuate(c);
-      } else if (is_blank(c)) {
-        next();
-      } else {
-        read_word();
-      }
-    }
-    if (open_.size() > max_depth)
-      problems_.add(ErrorCode::too_large, at_, "the blocks nest too deeply");
-    begin_file("");
-    return std::move(files_);
-  }
-
- private:
-  static bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
-
-  char next() {
-    const char c = rest_[0];
-    rest_.remove_prefix(1);
-    if ((c & 0xC0) != 0x80) ++at_.column;
-    if (c == '\n') at_ = {at_.source, at_.line + 1, 1};
-    return c;
-  }
-
-  void read_word() {
-    const Position start = at_;
-    if (current_.words.empty()) current_.at = start;
-    std::string& word = current_.words.emplace_back();
-    const char quote = rest_[0] == '"' || rest_[0] == '\'' ? next() : '\0';
-    while (!rest_.empty()) {
-      const char c = rest_[0];
-      if (quote == 0 && (is_blank(c) || c == ';' || (c == '{' && !word.ends_with('$')))) return;
-      next();
-      if (quote != 0 && c == quote) return;
-      word += c == '\\' && !rest_.empty() ? unescaped(next()) : c;
-    }
-    if (quote != 0) problems_.add(ErrorCode::syntax, start, "a quote is not closed");
-  }
-
-  void punctuate(char c) {
-    const Position at = at_;
-    next();
-    if (c == '}') {
-      drop_unfinished();
-      return open_.size() > 1 ? close()
-                              : problems_.add(ErrorCode::syntax, at, "this } closes no block");
-    }
-    if (current_.words.empty()) {
-      problems_.add(ErrorCode::syntax, at, std::string("expected a directive before ") + c);
-      current_ = {{at, {""}}};
-    }
-    const bool is_lua = current_.words[0].ends_with("_by_lua_block");
-    (c == ';' ? open_.back().inside : open_).push_back(std::exchange(current_, {}));
-    for (int depth = 1; is_lua && c == '{' && !rest_.empty(); next()) {
-      depth += (rest_[0] == '{') - (rest_[0] == '}');
-      if (depth == 0) break;
-    }
-  }
-
-  void drop_unfinished() {
-    if (!current_.words.empty())
-      problems_.add(ErrorCode::syntax, current_.at, "the directive does not end with ;");
-    current_ = {};
-  }
-
-  void close() {
-    open_[open_.size() - 2].inside.push_back(std::move(open_.back()));
-    open_.pop_back();
-  }
-
-  void begin_file(std::string_view path) {
-    drop_unfinished();
-    for (; open_.size() > 1; close())
-      problems_.add(ErrorCode::syntax, open_.back().at, "the block is not closed");
-    Block file = std::exchange(open_[0], {{at_, {std::string(path)}}});
-    if (!file.inside.empty()) files_.push_back(std::move(file));
-  }
-
-  std::string_view rest_;
-  Position at_;
-  Problems& problems_;
-  Block current_;
-  std::vector<Block> open_{Block{{{}, {""}}}};
-  std::vector<Block> files_;
-};
-
-// nginx calls glob(3), which matches in this way. The files here are those that `nginx -T` lists.
-bool fits(const std::string& path, const std::string& pattern) {
-  return fnmatch(pattern.c_str(), path.c_str(), FNM_PATHNAME | FNM_PERIOD) == 0;
-}
-
-// The directives that hold in a block, by name.
-using Inherited = std::map<std::string, const Block*>;
-
-// A block that the survey has entered, with the lines of its includes.
-struct Scope {
-  const Block* block;
-  std::vector<const Block*> lines;
-  // Scopes are known by their index in Survey::scopes. The main file has 0, and is its own parent.
-  std::size_t parent = 0;
-};
+// The blocks around a line, from the main file inwards.
+using Nesting = std::vector<const Block*>;
 
 // A proxy_pass, or its like in another module.
 struct Pass {
   const Block* line;
   std::string target;
-  Inherited settings;
-  bool is_stream = false;
-  bool is_root = false;  // in "location /"
-  std::size_t scope = 0;
+  Nesting around;
+
+  std::string module() const { return line->words[0].substr(0, line->words[0].size() - 4); }
+  // A block inherits the lines of a name only if it has none of its own.
+  std::vector<const Block*> all(std::string_view name) const {
+    std::vector<const Block*> found;
+    for (const Block* block : around | std::views::reverse) {
+      for (const Block& each : block->inside) {
+        if (each.words[0] == name) found.push_back(&each);
+      }
+      if (!found.empty()) break;
+    }
+    return found;
+  }
+  // Returns the line that holds here, or null.
+  const Block* find(std::string_view name) const {
+    const std::vector<const Block*> found = all(name);
+    return found.empty() ? nullptr : found.back();
+  }
 };
 
 struct Upstream {
-  std::string name;
-  std::vector<const Block*> lines;
-  bool is_stream = false;
-  std::size_t scope = 0;
+  const Block* block;
+  Nesting around;
 };
 
-// Finds the upstreams and the passes, through all includes.
+bool is_stream(const Nesting& around) {
+  return around.size() > 1 && around[1]->words[0] == "stream";
+}
+
+// Finds the upstreams and the passes.
 struct Survey {
-  const std::vector<Block>& files;
-  Draft& draft;
-  std::vector<Upstream> upstreams = {};
-  std::vector<Pass> passes = {};
-  std::vector<Scope> scopes = {};
-  std::size_t steps = 0;
+  std::vector<Upstream> upstreams;
+  std::vector<Pass> passes;
+  Words log_formats;
 
-  void gather(const Block& block, std::size_t depth, std::vector<const Block*>& lines) {
-    if (depth > max_depth) steps = max_steps;
-    for (const Block& line : block.inside) {
-      if (++steps > max_steps) return;
-      if (line.words[0] != "include") {
-        lines.push_back(&line);
-        continue;
+  void walk(Nesting around) {
+    for (const Block& line : around.back()->inside) {
+      const std::string& name = line.words[0];
+      if (name == "upstream") upstreams.push_back({&line, around});
+      if (is_among(name, "proxy_pass grpc_pass fastcgi_pass uwsgi_pass scgi_pass"))
+        passes.push_back({&line, target_of(line), around});
+      // log_format NAME [escape=json] TEXT...
+      if (name == "log_format" && line.words.size() > 2) {
+        const auto texts = line.words.begin() + (line.words[2].starts_with("escape=") ? 3 : 2);
+        log_formats.push_back(joined({texts, line.words.end()}, ""));
       }
-      const std::string& main = files[0].words[0];
-      const std::string name = line.word(1);
-      if (main.empty() && !name.ends_with("mime.types"))
-        draft.note(line, Fate::ignored, "not read; import the output of nginx -T");
-      const std::string pattern =
-          name.starts_with('/') ? name : main.substr(0, main.rfind('/') + 1) + name;
-      for (std::size_t i = 0; !main.empty() && i < files.size(); ++i, ++steps) {
-        if (fits(files[i].words[0], pattern)) gather(files[i], depth + 1, lines);
-      }
+      if (!is_among(name, "http stream server location if")) continue;
+      around.push_back(&line);
+      walk(around);
+      around.pop_back();
     }
   }
 
-  void walk(const Block& block, std::size_t depth, Inherited settings, bool is_stream,
-            std::size_t parent) {
-    std::vector<const Block*> lines;
-    gather(block, depth, lines);
-    const std::size_t scope = scopes.size();
-    scopes.push_back({&block, lines, parent});
-    if (block.words[0] == "upstream")
-      return upstreams.push_back({block.word(1), lines, is_stream, scope});
-    // A block that sets any header inherits none.
-    if (std::ranges::contains(lines, "proxy_set_header", [](auto* each) { return each->word(0); }))
-      settings.erase("connection");
-    for (const Block* line : lines) {
-      const std::string& name = line->words[0];
-      if (is_among(name,
-                   "worker_processes limit_req limit_conn health_check proxy_http_version "
-                   "fastcgi_keep_conn") ||
-          is_setting_of_pass(name))
-        settings[name] = line;
-      if (name == "proxy_set_header" && lower(line->word(1)) == "connection")
-        settings["connection"] = line;
-    }
-    for (const Block* line : lines) {
-      const std::string& name = line->words[0];
-      if (is_among(name, "events http stream server location if upstream"))
-        walk(*line, depth + 1, settings, is_stream || name == "stream", scope);
-      if (!name.ends_with("_pass") || !is_module(name.substr(0, name.size() - 5))) continue;
-      std::string target = line->word(1);
-      if (const std::size_t at = target.find("://"); at != target.npos) target.erase(0, at + 3);
-      if (!target.starts_with("unix:")) target = target.substr(0, target.find_first_of("/$", 1));
-      passes.push_back({line, target, settings, is_stream, block.word(1) == "/", scope});
-      steps += 50;  // a pass costs memory
-    }
-  }
-
-  static bool is_setting_of_pass(const std::string& name) {
-    const std::size_t bar = name.find('_');
-    return is_module(name.substr(0, bar)) &&
-           is_among(name.substr(bar + 1),
-                    "connect_timeout read_timeout timeout next_upstream "
-                    "next_upstream_tries next_upstream_timeout");
-  }
-
-  static bool is_module(std::string_view name) {
-    return is_among(name, "proxy grpc fastcgi uwsgi scgi");
+  static std::string target_of(const Directive& pass) {
+    std::string target = pass.word(1);
+    if (const std::size_t at = target.find("://"); at != target.npos) target.erase(0, at + 3);
+    return target.starts_with("unix:") ? target : target.substr(0, target.find_first_of("/$", 1));
   }
 };
 
@@ -256,15 +97,16 @@ Server server_of(const Directive& line, Draft& draft) {
       server.shared[name] = json_of(draft.duration(line, value, second));
     } else if (is_among(word, "backup down drain")) {
       (word == "backup" ? server.is_backup : server.is_disabled) = true;
-    } else if (is_among(name, "slow_start route service")) {
-      draft.note(line, Fate::ignored, "without " + name);
-    } else if (word != "resolve") {
+    } else if (const Rule& rule = rule_for(nginx_rules(), {"server", word});
+               rule.names.contains("server:")) {
+      draft.inventory.list({line.at, name}, "server " + name, rule);
+    } else {
       draft.reject(line, word, "a parameter such as weight=2, or ;");
     }
   }
   if (server.shared["fail_timeout"] == json_of(Duration{})) {
     server.shared = {{"max_fails", "0"}};
-    draft.note(line, Fate::approximated, "never skipped", Matters::under_faults);
+    draft.note(line, Fate::approximated, "never skipped");
   }
   return server;
 }
@@ -281,17 +123,40 @@ Words logged_addresses(const std::vector<Server>& servers) {
   return all;
 }
 
+// Returns what a header's value is for a request that asks for no upgrade, if that is known.
+std::optional<std::string> value_without_upgrade(const std::string& value, const Pass& pass) {
+  if (!value.contains('$')) return lower(value);
+  for (const Block* map : pass.all("map")) {
+    if (lower(map->word(1)) != "$http_upgrade" || map->word(2) != value) continue;
+    std::string found;
+    for (const std::string_view key : {"default", ""}) {
+      for (const Block& entry : map->inside) {
+        if (entry.words[0] == key) found = lower(entry.word(1));
+      }
+    }
+    return found;
+  }
+  return std::nullopt;
+}
+
 // Whether the location lets nginx keep its connections to the servers.
-bool reuses_connections(const Pass& pass) {
-  const auto value = [&](const char* name) {
-    return pass.settings.contains(name) ? pass.settings.at(name)->words.back() : "close";
+bool reuses_connections(const Pass& pass, Draft& draft) {
+  const auto is_set = [&](std::string_view name, std::string_view value) {
+    const Block* line = pass.find(name);
+    if (line != nullptr) draft.note(*line, Fate::taken, "for keepalive");
+    return line != nullptr && line->word(1) == value;
   };
-  const std::string& directive = pass.line->words[0];
-  if (directive == "fastcgi_pass") return value("fastcgi_keep_conn") == "on";
-  if (directive != "proxy_pass") return directive == "grpc_pass";
-  // The usual map for WebSocket gives "close" to any other request.
-  return lower(value("connection")) == "keep-alive" ||
-         (value("proxy_http_version") == "1.1" && value("connection").empty());
+  if (pass.module() == "fastcgi_") return is_set("fastcgi_keep_conn", "on");
+  if (pass.module() != "proxy_") return pass.module() == "grpc_";
+  std::optional<std::string> connection = "close";
+  for (const Block* header : pass.all("proxy_set_header")) {
+    if (lower(header->word(1)) != "connection") continue;
+    connection = value_without_upgrade(header->word(2), pass);
+    if (!connection)
+      draft.ignore(*header, "proxy_set_header Connection", "its variable counts as close");
+  }
+  const bool is_persistent = is_set("proxy_http_version", "1.1") || connection == "keep-alive";
+  return is_persistent && connection.value_or("close") != "close";
 }
 
 void read_upstream_line(const Directive& line, bool reuses, Draft& draft) {
@@ -322,20 +187,23 @@ void read_upstream_line(const Directive& line, bool reuses, Draft& draft) {
                   : key == "$uri"              ? "path"
                                                : nullptr);
   } else if (name == "keepalive" && !reuses) {
-    draft.note(line, Fate::ignored,
-               "before nginx 1.29.7, it needs proxy_http_version 1.1 and an empty header "
-               "Connection, or fastcgi_keep_conn, and must follow the method of balancing");
+    draft.note(
+        line, Fate::taken,
+        "has no effect: before nginx 1.29.7, it needs proxy_http_version 1.1 and an empty header "
+        "Connection, or fastcgi_keep_conn, and must follow the method of balancing");
   } else if (name == "keepalive") {
     draft.take(
         line, name,
         std::to_string(std::min<std::uint64_t>(draft.number(line, line.word(1)), 1'000'000)));
-    draft.note(line, Fate::approximated, "for each server", Matters::under_faults);
+    draft.note(line, Fate::approximated, "for each server");
   } else if (name == "keepalive_timeout") {
     draft.take(line, name, json_of(draft.duration(line, line.word(1), second)));
+  } else if (name == "keepalive_requests" && draft.number(line, line.word(1)) < 100) {
+    draft.ignore(line, name, "the model does not count the requests of a connection");
   } else if (name == "zone") {
     draft.note(line, Fate::taken, "the workers share their counts");
   } else {
-    draft.note_typo(line, name, "server least_conn random hash ip_hash");
+    draft.note_typo(line, {name}, "server least_conn random hash ip_hash");
   }
 }
 
@@ -346,7 +214,7 @@ void read_conditions(const Directive& line, Draft& draft) {
     if (word == "error") conditions.insert(conditions.end(), {"refused", "reset"});
     if (word == "timeout") conditions.insert(conditions.end(), {"connect_timeout", "timeout"});
     if (word == "on") conditions.push_back("connect");
-    if (word.starts_with("http_5")) conditions.push_back("status");
+    if (word == "http_503") conditions.push_back("status");
     if (!word.starts_with("http_") &&
         !is_among(word, "error timeout invalid_header non_idempotent denied on off"))
       draft.reject(line, word, "a condition such as error or http_503");
@@ -355,144 +223,222 @@ void read_conditions(const Directive& line, Draft& draft) {
   draft.take_conditions(line, conditions);
 }
 
-void read_pass(const Pass& pass, bool has_zone, Draft& draft) {
-  const std::string module = pass.line->words[0].substr(0, pass.line->words[0].size() - 4);
-  draft.note(*pass.line, Fate::taken, "the settings that hold here");
-  if (pass.is_stream) {
-    draft.pin_connections();
-    draft.set("retry_on", "[\"connect\"]");
-    draft.set("per_try_timeout", "\"600s\"");
-  } else if (const auto found = pass.settings.find(module + "next_upstream");
-             found == pass.settings.end() ||
-             std::ranges::count(found->second->words, "non_idempotent") == 0) {
-    draft.spare_posts();
+// Returns the words of the zone that a limit names, if all requests have the same key there.
+std::optional<Words> shared_zone(const std::string& name, const Directive& limit,
+                                 const Pass& pass) {
+  for (const Block* zone : pass.all(limit.words[0] + "_zone")) {
+    const auto is_name = [&](const std::string& word) {
+      return word.starts_with("zone=" + name + ":");
+    };
+    const std::string key = zone->word(1);
+    if (std::ranges::any_of(zone->words, is_name) &&
+        (!key.contains('$') || is_among(key, "$server_name $server_port $server_addr")))
+      return zone->words;
   }
-  // Backwards, so that "next_upstream off" comes after next_upstream_tries.
-  for (auto each = pass.settings.rbegin(); each != pass.settings.rend(); ++each) {
-    const auto& [full_name, line] = *each;
-    const std::string name = full_name.substr(full_name.starts_with(module) ? module.size() : 0);
-    if (name == "next_upstream") {
-      read_conditions(*line, draft);
-    } else if (is_among(name, "connect_timeout read_timeout timeout")) {
-      if (line->words.size() > 2) draft.reject(*line, line->words[2], ";");
-      draft.take(*line, name == "connect_timeout" ? name : "per_try_timeout",
-                 json_of(draft.duration(*line, line->word(1), second)));
-    } else if (name == "next_upstream_tries") {
-      const std::uint64_t tries = draft.number(*line, line->word(1), 1'000);
-      draft.take(*line, "retries", std::to_string(tries == 0 ? 1'000 : tries - 1));
-    } else if (name == "worker_processes") {
-      if (!has_zone && line->word(1) != "1")
-        draft.note(*line, Fate::approximated, "one worker; without a zone each counts for itself");
-    } else if (name == "next_upstream_timeout") {
-      const Duration time = draft.duration(*line, line->word(1), second);
-      draft.take(*line, "retry_timeout", time.ns == 0 ? "null" : json_of(time));
+  return std::nullopt;
+}
+
+std::string parameter(const Words& words, const std::string& name) {
+  for (const std::string& word : words) {
+    if (word.starts_with(name + "=")) return word.substr(name.size() + 1);
+  }
+  return {};
+}
+
+// nginx's bucket takes one request more than its burst. Without nodelay, the burst waits.
+void read_rate_limit(const Directive& line, const Pass& pass, Draft& draft) {
+  const std::optional<Words> zone = shared_zone(parameter(line.words, "zone"), line, pass);
+  const std::string given_burst = parameter(line.words, "burst");
+  const std::uint64_t burst = given_burst.empty() ? 0 : draft.number(line, given_burst, 999'999);
+  if (!zone || draft.has("rate_limit"))
+    return draft.ignore(line, "limit_req", "the model has one bucket for all requests");
+  if (burst > 0 && !std::ranges::contains(line.words, "nodelay"))
+    return draft.ignore(line, "limit_req", "the model delays no request, as with nodelay");
+  const std::string rate = parameter(*zone, "rate");
+  const Rate refill{draft.number(line, rate.substr(0, rate.find('r'))),
+                    rate.ends_with("/m") ? second * 60 : second};
+  draft.take(line, "rate_limit.rate", json_of(to_text(refill)));
+  draft.take(line, "rate_limit.burst", std::to_string(burst + 1));
+}
+
+// Lets no more than `limit` requests in at once.
+void limit_requests(const Directive& line, std::uint64_t limit, Draft& draft) {
+  if (draft.has("connections") && limit < imported_clients)
+    return draft.ignore(line, line.words[0], "the model limits no long-lived connections");
+  const auto earlier = std::ranges::find(draft.config.parts, "max_in_flight", &Setting::key);
+  const bool is_lowest = earlier == draft.config.parts.end() || limit < std::stoull(earlier->json);
+  if (is_lowest && !draft.has("connections"))
+    draft.set("max_in_flight", std::to_string(std::max<std::uint64_t>(limit, 1)), line.at.line);
+  if (line.at.line > 0) draft.note(line, Fate::taken, "max_in_flight");
+}
+
+// Each request takes two of a worker's connections.
+void read_workers(const Pass& pass, bool has_zone, Draft& draft) {
+  const Block* processes = pass.find("worker_processes");
+  const std::string count = processes == nullptr ? "1" : processes->word(1);
+  if (count != "1" && !has_zone)
+    draft.note(*processes, Fate::approximated, "one worker; without a zone each counts for itself");
+  const Block* events = pass.find("events");
+  if (events == nullptr) return;
+  Directive line{{}, {"worker_connections", "512"}};
+  for (const Block& each : events->inside) {
+    if (each.words[0] == line.words[0]) line = each;
+  }
+  if (count == "auto") {
+    return draft.note(*processes, Fate::approximated,
+                      "the CPUs are unknown, so worker_connections sets no limit");
+  }
+  const std::uint64_t workers = processes == nullptr ? 1 : draft.number(*processes, count, 1'000);
+  limit_requests(line, workers * draft.number(line, line.word(1), 1'000'000) / 2, draft);
+}
+
+void read_limits(const Pass& pass, Draft& draft) {
+  for (const Block* line : pass.all("limit_req")) read_rate_limit(*line, pass, draft);
+  for (const Block* line : pass.all("limit_conn")) {
+    if (shared_zone(line->word(1), *line, pass)) {
+      limit_requests(*line, draft.number(*line, line->word(2)), draft);
+    } else {
+      draft.ignore(*line, "limit_conn", "the model has one limit for all clients");
     }
   }
 }
 
-Matters matters_if_unread(const std::string& name) {
-  // Such a block does not lead to the upstream. Such a setting is overridden, or belongs to another
-  // pass, which has a remark of its own.
-  if (is_among(name, "http stream server location upstream") || Survey::is_setting_of_pass(name))
-    return Matters::never;
-  // Connections run out when requests pile up at a server that does not answer.
-  if (is_among(name, "worker_connections worker_rlimit_nofile")) return Matters::under_faults;
-  return matters_unless_among(name, harmless_directives);
+void read_pass(const Pass& pass, Draft& draft) {
+  const auto own = [&](const char* name) { return pass.find(pass.module() + name); };
+  const Block* conditions = own("next_upstream");
+  draft.note(*pass.line, Fate::taken, "the settings that hold here");
+  if (is_stream(pass.around)) {
+    draft.pin_connections();
+    draft.set("retry_on", "[\"connect\"]");
+    draft.set("per_try_timeout", "\"600s\"");
+  } else if (conditions == nullptr || !std::ranges::contains(conditions->words, "non_idempotent")) {
+    draft.spare_posts();
+  }
+  for (const auto& [name, option] : {std::pair{"connect_timeout", "connect_timeout"},
+                                     {"read_timeout", "per_try_timeout"},
+                                     {"timeout", "per_try_timeout"}}) {
+    const Block* line = own(name);
+    if (line == nullptr) continue;
+    if (line->words.size() > 2) draft.reject(*line, line->words[2], ";");
+    draft.take(*line, option, json_of(draft.duration(*line, line->word(1), second)));
+  }
+  if (const Block* line = own("next_upstream_timeout")) {
+    const Duration time = draft.duration(*line, line->word(1), second);
+    draft.take(*line, "retry_timeout", time.ns == 0 ? "null" : json_of(time));
+  }
+  if (const Block* line = own("next_upstream_tries")) {
+    const std::uint64_t tries = draft.number(*line, line->word(1), 1'000);
+    draft.take(*line, "retries", std::to_string(tries == 0 ? 1'000 : tries - 1));
+  }
+  if (conditions != nullptr) read_conditions(*conditions, draft);
 }
 
-// Lists the lines of the upstream, of the blocks that pass requests to it, and of all blocks around
-// those. Any other block is listed as a whole.
-void list_blocks(const Survey& survey, const Upstream* upstream, Draft& draft) {
-  std::vector<bool> applies(survey.scopes.size());
-  if (upstream != nullptr) applies[upstream->scope] = true;
-  for (const Pass& pass : survey.passes) {
-    applies[pass.scope] = true;
-    draft.inventory.mark_read({pass.line->at});
+// Returns whether the workers share their counts. `pass` may be null.
+bool read_upstream(const Block& upstream, const Pass* pass, Draft& draft) {
+  const auto has = [](auto lines, std::string_view names) {
+    return std::ranges::any_of(lines,
+                               [&](const Block& each) { return is_among(each.words[0], names); });
+  };
+  const std::span lines(upstream.inside);
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    // A method of balancing replaces the hook that an earlier keepalive has installed.
+    const bool reuses = lines[i].words[0] == "keepalive" &&
+                        !has(lines.subspan(i), "least_conn least_time random hash ip_hash") &&
+                        (pass == nullptr || reuses_connections(*pass, draft));
+    read_upstream_line(lines[i], reuses, draft);
   }
-  // A scope comes after its parent, so the loop runs backwards.
-  for (std::size_t i = applies.size(); i-- > 0;) {
-    const Scope& scope = survey.scopes[i];
-    if (!applies[i] && scope.block->words[0] != "events") continue;
-    applies[scope.parent] = true;
-    draft.inventory.mark_read({scope.block->at});
-    for (const Block* line : scope.lines)
-      draft.inventory.list({line->at}, line->words[0], matters_if_unread(line->words[0]));
+  return has(lines, "zone");
+}
+
+// Lists the lines of a block. Those of an `if` count too, because its condition may hold.
+void list_lines(const Block& block, Draft& draft) {
+  draft.inventory.mark_read({block.at});
+  for (const Block& line : block.inside) {
+    const std::string& name = line.words[0];
+    // An error page that has a status of its own may turn a failure into a success.
+    const bool hides_errors = std::ranges::any_of(line.words, [](const std::string& word) {
+      return word.starts_with('=') || word.starts_with('@');
+    });
+    if (is_among(name, "if events")) {
+      list_lines(line, draft);
+    } else if (name == "error_page") {
+      draft.inventory.list({line.at}, name,
+                           hides_errors ? Rule{Fate::ignored, {}, "the model has no fallback"}
+                                        : Rule{Fate::harmless, {}, "keeps the status"});
+    } else {
+      draft.inventory.list({line.at}, name, rule_for(nginx_rules(), line.words));
+    }
   }
 }
 
-// log_format NAME [escape=json] TEXT...
-void add_log_formats(const std::vector<Block>& blocks, Words& formats) {
-  for (const Block& block : blocks) {
-    add_log_formats(block.inside, formats);
-    if (block.word(0) != "log_format" || block.words.size() < 3) continue;
-    const auto texts = block.words.begin() + (block.words[2].starts_with("escape=") ? 3 : 2);
-    formats.push_back(joined({texts, block.words.end()}, ""));
+RouteChoice route_of(const Pass& pass) {
+  const Block& block = *pass.around.back();
+  const bool is_location = block.words[0] == "location";
+  RouteChoice route{
+      pass.line->at, block.words.back(),
+      is_location ? block.words.back() == "/" && block.word(1) != "=" : block.words[0] == "server",
+      pass.module()};
+  for (const Block* each : pass.around) {
+    for (const Block& line : each->inside) {
+      if (rule_for(nginx_rules(), line.words).fate != Fate::harmless ||
+          lower(line.word(1)) == "connection")
+        route.settings += joined(line.words, " ") + ";";
+    }
   }
+  return route;
 }
 
 }  // namespace
 
-void read_nginx(std::string_view text, std::uint32_t source, Draft& draft) {
-  const std::vector<Block> files = Parser(text, source, draft.problems).files();
-  add_log_formats(files, draft.result.logged.formats);
-  Survey survey{files, draft};
-  if (!files.empty()) survey.walk(files[0], 0, {}, false, 0);
-  if (survey.steps > max_steps)
-    return draft.problems.add(ErrorCode::too_large, {source},
-                              "the includes go in a circle, or are too many");
+void read_nginx(const std::string& file, std::string_view text, std::uint32_t source,
+                Draft& draft) {
+  const Block main = read_nginx_files(file, text, source, draft);
+  if (draft.problems.has(ErrorCode::too_large)) return;
+  Survey survey;
+  survey.walk({&main});
+  draft.result.logged.formats = survey.log_formats;
   std::map<std::string, const Upstream*> targets;
-  for (const Upstream& upstream : survey.upstreams) targets.emplace(upstream.name, &upstream);
   std::map<std::string, std::string> spellings;  // The case of an upstream's name does not count.
-  for (const Upstream& upstream : survey.upstreams) spellings[lower(upstream.name)] = upstream.name;
+  for (const Upstream& upstream : survey.upstreams) {
+    const std::string name = upstream.block->word(1);
+    targets.emplace(spellings[lower(name)] = name, &upstream);
+  }
   for (Pass& pass : survey.passes) {
     if (spellings.contains(lower(pass.target))) pass.target = spellings[lower(pass.target)];
     if ((survey.upstreams.empty() || pass.target == draft.answers.backend) &&
         !pass.target.empty() && !pass.target.starts_with('$'))
       targets.emplace(pass.target, nullptr);
   }
-  Words names;
-  for (const auto& target : targets) names.push_back(target.first);
-  if (!draft.choose(names, {source}, "upstream or proxy_pass")) return;
+  if (!draft.choose(std::views::keys(targets) | std::ranges::to<Words>(), {source},
+                    "upstream or proxy_pass"))
+    return;
 
   const Upstream* upstream = targets[draft.result.backend];
-  bool has_zone = false;
-  const auto leads_there = [&](const Pass& pass) { return pass.target == draft.result.backend; };
-  const bool reuses = std::ranges::none_of(survey.passes, leads_there) ||
-                      std::ranges::any_of(survey.passes, [&](const Pass& pass) {
-                        return leads_there(pass) && reuses_connections(pass);
-                      });
-  const std::vector<const Block*> lines =
-      upstream != nullptr ? upstream->lines : std::vector<const Block*>{};
-  for (auto line = lines.begin(); line != lines.end(); ++line) {
-    // A method of balancing replaces the hook that an earlier keepalive has installed.
-    const bool is_replaced =
-        (*line)->words[0] == "keepalive" && std::any_of(line, lines.end(), [](const Block* later) {
-          return is_among(later->words[0], "least_conn least_time random hash ip_hash");
-        });
-    read_upstream_line(**line, reuses && !is_replaced, draft);
-    has_zone = has_zone || (*line)->words[0] == "zone";
-  }
-  draft.result.logged.servers = logged_addresses(draft.servers);
   std::erase_if(survey.passes, [&](const Pass& pass) {
     return pass.target != draft.result.backend ||
-           (upstream != nullptr && pass.is_stream != upstream->is_stream);
+           (upstream != nullptr && is_stream(pass.around) != is_stream(upstream->around));
   });
-  list_blocks(survey, upstream, draft);
-  if (survey.passes.empty()) {
-    upstream->is_stream ? draft.pin_connections() : draft.spare_posts();
+  const std::vector routes =
+      survey.passes | std::views::transform(route_of) | std::ranges::to<std::vector>();
+  const Pass* pass = routes.empty() ? nullptr : &survey.passes[draft.choose(routes)];
+  bool has_zone = true;  // A single server needs none.
+  if (upstream != nullptr) {
+    has_zone = read_upstream(*upstream->block, pass, draft);
+    list_lines(*upstream->block, draft);
+    draft.result.logged.servers = logged_addresses(draft.servers);
+  }
+  for (const Block* block : pass != nullptr ? pass->around : upstream->around)
+    list_lines(*block, draft);
+  if (pass == nullptr) {
+    is_stream(upstream->around) ? draft.pin_connections() : draft.spare_posts();
     return draft.result.assumed.push_back(
         {"assumed_route_defaults", "default timeouts: no proxy_pass names the upstream"});
   }
-  const auto root = std::ranges::find(survey.passes, true, &Pass::is_root);
-  const Pass& chosen = root != survey.passes.end() ? *root : survey.passes[0];
-  read_pass(chosen, has_zone, draft);
-  for (const Pass& other : survey.passes) {
-    if (other.settings == chosen.settings) continue;
-    draft.note(*other.line, Fate::ignored,
-               "all requests have the settings of line " + std::to_string(chosen.line->at.line));
-  }
+  read_pass(*pass, draft);
+  read_limits(*pass, draft);
+  read_workers(*pass, has_zone, draft);
   if (upstream == nullptr)
-    draft.servers = {{*chosen.line, chosen.target, 1, 0, false, is_host_name(chosen.target)}};
+    draft.servers = {{*pass->line, pass->target, 1, 0, false, is_host_name(pass->target)}};
 }
 
 }  // namespace ballast::importing

@@ -113,6 +113,9 @@ std::string real_proxy(std::string_view text, Draft& draft) {
   if (draft.result.servers != draft.servers.size())
     throw UsageError{ErrorCode::unsupported,
                      "--real needs a file that lists every server, because there is no DNS"};
+  if (!draft.result.included_files.empty())
+    throw UsageError{ErrorCode::unsupported,
+                     "--real needs all files in one, as nginx -T prints them"};
   const Entrance entrance = entrance_of(text, draft.result);
   std::string main = product + ".conf", command;
   const std::string files = files_json(text, main);

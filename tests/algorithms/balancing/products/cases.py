@@ -66,6 +66,7 @@ class Case:
     posts: bool = False
     idle: float = 0.0  # After this time a back end closes an idle connection.
     latency: float = 100e-6
+    text: str = ""  # This whole file replaces the directives; @0 is the proxy, and @1 a server.
 
     @staticmethod
     def agrees(name, measured, simulated):

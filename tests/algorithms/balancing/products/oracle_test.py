@@ -1,12 +1,18 @@
 """Holds the model to the real HAProxy and nginx, which run inside Ballast.
 
 There is a case for each rule. With BALLAST_RANDOM=FIRST..LAST, the cases are instead the random
-configurations and faults of these seeds.
+configurations and faults of these seeds. A configuration that `import` refuses is skipped.
 """
+import pathlib
+import tempfile
+
 import pytest
 
+import real
+import simulator
 from cases import Case, one_by_one, poisson
 from comparison import needs_proxies, row, simulated_figures
+from configurations import haproxy_file, nginx_file
 from differential import Chance, chosen_cases, for_each, misses
 
 pytestmark = pytest.mark.long
@@ -81,50 +87,31 @@ RULES = [
 ]
 
 
-def haproxy_directives(one, maybe):
-    check = " ".join([
-        "default-server check inter", one("500ms", "1s", "2s"), maybe("fall 1", "fall 2", "fall 5"),
-        maybe("rise 1", "rise 3"), maybe("fastinter 200ms"), maybe("downinter 3s"),
-        maybe("on-marked-down shutdown-sessions"), maybe("slowstart 4s"),
-        maybe(f"observe layer{one(4, 7)} error-limit {one(1, 3, 10)} on-error "
-              + one("fastinter", "fail-check", "sudden-death", "mark-down"))])
-    return [one("balance roundrobin", "balance leastconn", "balance static-rr", "balance first",
-                "balance random", "balance uri", "balance uri; hash-type consistent"),
-            one("", check, check, *[f"option httpchk GET /health; {check}"] * 2),
-            maybe(f"default-server maxconn {one(1, 2, 5)} {maybe('maxqueue 1', 'maxqueue 4')}"),
-            f"timeout connect {one('300ms', '1500ms', '4s')}",
-            f"timeout server {one('700ms', '2s', '10s')}", maybe("timeout queue 1s"),
-            maybe("retries 0", "retries 1", "retries 5"), one("", "option redispatch"),
-            maybe("option allbackups"),
-            maybe("retry-on all-retryable-errors", "retry-on conn-failure response-timeout",
-                  "retry-on empty-response 503")]
-
-
-def nginx_directives(one, maybe):
-    return [one("", "", "least_conn", "random", "random two", "hash $uri", "hash $uri consistent"),
-            " ".join(["default-server", one("max_fails=0", "max_fails=1", "max_fails=3"),
-                      maybe("fail_timeout=2s", "fail_timeout=5s"),
-                      maybe("max_conns=2", "max_conns=5")]),
-            f"proxy_connect_timeout {one('300ms', '1500ms', '60s')}",
-            f"proxy_read_timeout {one('700ms', '2s', '60s')}",
-            maybe(*(f"proxy_next_upstream {each}" for each in
-                    ["off", "error", "error timeout http_503", "error timeout non_idempotent"])),
-            maybe("proxy_next_upstream_tries 2"), maybe("proxy_next_upstream_timeout 1s"),
-            maybe(REUSE)]
+def is_valid(case):
+    """Asks the real program."""
+    command = {"haproxy": "haproxy -c -f conf", "nginx": "nginx -t -e stderr -p . -c conf"}
+    with tempfile.TemporaryDirectory() as folder:
+        pathlib.Path(folder, "conf").write_text(real.configuration(case, 0))
+        words = command[case.product].split()
+        return simulator.call(real.TOOLS / words[0], *words[1:], cwd=folder,
+                              env=real.ENVIRONMENT, code=None).returncode == 0
 
 
 def random_case(seed):
-    chance = Chance(seed)
-    one, maybe = chance.one, chance.maybe
-    product = one("haproxy", "haproxy", "nginx")
-    lines = (haproxy_directives if product == "haproxy" else nginx_directives)(one, maybe)
-    takes_backups = not lines[0].startswith(("hash", "random"))
-    weights = one((1, 1), (1, 1, 1), (1, 1, 1, 1), (3, 2, 1), (10, 10, 20, 5))
-    return case_of(f"{product}: seed {seed}", "; ".join(filter(None, lines)),
-                   one("kill", "freeze", "lose", "503", "unavailable"),
-                   service=one(0.02, 0.05, 0.1), weights=weights, lasts=one(1.45, 3.2, 8.1),
-                   backups=one(0, 0, 1, len(weights) // 2) * takes_backups,
-                   victims=one((1,), (1,), (2,), (1, 2)), posts=one(False, False, True))
+    """Even seeds are for HAProxy. A file that the program refuses is drawn again."""
+    product = "nginx" if seed % 2 else "haproxy"
+    for draw in range(seed * 100, seed * 100 + 50):
+        one = Chance(draw * 7).one
+        weights = one((1, 1), (1, 1, 1), (1, 1, 1, 1), (3, 2, 1), (10, 10, 20, 5))
+        backups = one(0, 0, 1, len(weights) // 2)
+        text = (nginx_file if seed % 2 else haproxy_file)(draw + seed // 2, weights, backups)
+        case = case_of(f"{product}: seed {seed}", "", text=text, weights=weights, backups=backups,
+                       fault=one("kill", "freeze", "lose", "503", "unavailable"),
+                       service=one(0.02, 0.05, 0.1), lasts=one(1.45, 3.2, 8.1),
+                       victims=one((1,), (1,), (2,), (1, 2)), posts=one(False, False, True))
+        if is_valid(case):
+            return case
+    raise AssertionError(f"{product} refuses every file, such as:\n{text}")
 
 
 def random_tcp_case(seed):
@@ -145,6 +132,6 @@ def random_tcp_case(seed):
 @needs_proxies
 @for_each(chosen_cases(RULES, random_case) + chosen_cases([], random_tcp_case))
 def test_the_model_agrees_with_the_proxy(case):
-    real, model = simulated_figures(case, inside=True), simulated_figures(case)
-    assert not misses(case, real, model), (
-        f"{row(case, real, model)} {case.fault}: {case.directives}")
+    model, measured = simulated_figures(case), simulated_figures(case, inside=True)
+    assert not misses(case, measured, model), (
+        f"{row(case, measured, model)} {case.fault}: {case.directives or case.text}")

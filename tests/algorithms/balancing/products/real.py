@@ -35,6 +35,8 @@ def version(product):
 
 
 def configuration(case, trial):
+    if case.text:
+        return re.sub(r"@(\d)", lambda n: f"{case.host(trial, int(n[1]))}:{PORT}", case.text)
     lines = [line.strip() for line in case.directives.split(";") if line.strip()]
     common = " ".join(line.split(" ", 1)[1] for line in lines if line.startswith("default-server"))
     lines = [line for line in lines if not line.startswith("default-server")]
