@@ -179,7 +179,7 @@ void Raft::recognize_leader(NodeId leader, Step<Raft>& step) {
   if (!std::holds_alternative<Follower>(role_)) become_follower(term_, step);
   const bool is_new = std::exchange(std::get<Follower>(role_).leader, leader) != leader;
   leader_changes_ += is_new;
-  if (config_.strict_reconfig) tell_of_reconnection(leader, is_new, step);
+  if (is_new) tell_of_reconnection(leader, step);
   heard_at_ = step.now();
   reset_election_timer(step);
 }

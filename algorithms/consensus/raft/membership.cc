@@ -145,15 +145,20 @@ std::string_view Raft::why_etcd_refuses(const Command& command, const Configurat
 // etcd's HealthInterval.
 constexpr Duration steady_after{5'000'000'000};
 
-// Silence within one term means a cut. The leader of that term has noticed it too.
-void Raft::tell_of_reconnection(NodeId leader, bool is_new, Step<Raft>& step) {
+// Even if its leader dies, a node that has a connection hears from somebody within an election
+// timeout.
+void Raft::note_reconnection(Step<Raft>& step) {
   const Time now = step.monotonic();
-  const auto last = std::exchange(last_from_leader_, Moment{now, term_});
-  if (last.term == term_ && now - last.at > config_.election_timeout.min)
-    reconnection_ = {now, term_};
-  if (is_new && reconnection_ && reconnection_->term < term_ &&
-      now - reconnection_->at < steady_after)
-    step.send(leader, raft::Reconnected{term_, now - reconnection_->at});
+  const Moment last = std::exchange(last_message_, {now, term_});
+  if (last.term != Term{} && now - last.at > config_.election_timeout.max + config_.heartbeat)
+    reconnection_ = {now, last.term};
+}
+
+// The leader of the term in which the node went away has noticed that by itself.
+void Raft::tell_of_reconnection(NodeId leader, Step<Raft>& step) const {
+  if (!reconnection_ || reconnection_->term >= term_) return;
+  const Duration ago = step.monotonic() - reconnection_->at;
+  if (ago < steady_after) step.send(leader, raft::Reconnected{term_, ago});
 }
 
 void Raft::receive(NodeId from, const raft::Reconnected& notice, Step<Raft>& step) {

@@ -182,6 +182,7 @@ ReportedState Raft::account() const {
 
 void Raft::on_message(NodeId from, const Message& message, Step<Raft>& step) {
   if (config_.peer_timeout) last_contacts_[position_of(from, step.members())] = step.monotonic();
+  if (config_.strict_reconfig) note_reconnection(step);
   if (config_.forward_requests && !std::holds_alternative<raft::NotMember>(message))
     tell_if_removed(from, step);
   // Dissertation 9.6: a pre-vote asks about a future term and changes no node's term.
@@ -360,7 +361,8 @@ void Raft::start_replication(Step<Raft>& step) {
   leader.noop_index = log_.last_index().next();
   expect_retries(leader);
   if (config_.strict_reconfig)
-    leader.contacts.assign(step.members().size(), {started_at_, step.monotonic()});
+    leader.contacts.assign(step.members().size(),
+                           {reconnection_ ? reconnection_->at : started_at_, step.monotonic()});
   if (config_.check_quorum) {
     leader.heard.assign(step.members().size(), false);
     step.set_timer(Timer::election, config_.election_timeout.min);

@@ -462,7 +462,8 @@ class Raft : public WithMutants<Raft> {
   void give_up(RequestId id, Step<Raft>& step);
   void receive(NodeId from, const raft::Forward& forward, Step<Raft>& step);
   void tell_if_removed(NodeId sender, Step<Raft>& step) const;
-  void tell_of_reconnection(NodeId leader, bool is_new, Step<Raft>& step);
+  void note_reconnection(Step<Raft>& step);
+  void tell_of_reconnection(NodeId leader, Step<Raft>& step) const;
   void receive(NodeId from, const raft::Reconnected& notice, Step<Raft>& step);
   void receive(NodeId from, const raft::NotMember& notice, Step<Raft>& step);
   bool serves_clients(const Step<Raft>& step) const;
@@ -502,7 +503,7 @@ class Raft : public WithMutants<Raft> {
     Term term;
   };
   std::optional<Moment> reconnection_;  // The node restarted then, or a cut ended.
-  Moment last_from_leader_;
+  Moment last_message_;
   std::optional<Time> heard_at_;    // The leader was last heard then, by this node's clock.
   std::int64_t elapsed_ticks_ = 0;  // Counts the ticks since the election timer was reset.
   std::int64_t timeout_ticks_ = 0;

@@ -66,11 +66,12 @@ class LikeEtcd(simulator.Case):
             return {"at": at, "administer": {"nodes": "leader", "command": "transfer_leadership",
                                              "node": node}}
 
-        for fault, (until, accepts) in itertools.product(
-                ({"crash": {"nodes": 3, "refuse": True}}, {"isolate": 3}), [(5, True), (9, False)]):
+        for like, fault, (until, accepts) in itertools.product(
+                ("etcd", "etcd 3.4"), ({"crash": {"nodes": 3, "refuse": True}}, {"isolate": 3}),
+                [(4.5, True), (9, False)]):
             faults = [hand_over("3s", 1), {"at": "3.5s", "for": f"{until - 3.5}s", **fault},
                       hand_over("11s", 2)]
-            self.assertEqual(self.model_accepts(3, faults, 4), accepts, (fault, until))
+            self.assertEqual(self.model_accepts(3, faults, 4, like=like), accepts, faults)
 
     def test_the_check_can_be_turned_off(self):
         faults = [{"at": "0s", "crash": 3}]
