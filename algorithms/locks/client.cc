@@ -325,6 +325,7 @@ void LockClient::call(Handle& handle, Method method, Step<LockClient>& step) {
   if (method == Method::watch_child) handle.call.value = static_cast<std::int64_t>(handle.watched);
   handle.phase = Phase::calling;
   handle.called_at = step.monotonic();
+  handle.is_given_up = false;
   send_call(handle, step);
 }
 
@@ -354,12 +355,12 @@ void LockClient::take_result(const Reply& reply, Step<LockClient>& step) {
       handle.phase = Phase::queued;
       return;
     case Method::try_lock:
-      if (!is_mine(result.holder)) return finish(handle, {}, step);
-      handle.is_confirmed =
-          !is_timed() || step.monotonic() - handle.called_at <= *config_.service.renewal_timeout;
+      if (handle.is_given_up) {  // A lock without an owner is released again.
+        if (is_mine(result.holder)) handle.token = result.token;
+        return;
+      }
+      handle.is_confirmed = is_mine(result.holder);
       if (handle.is_confirmed) return take_lock(handle, result.token, step);
-      // The caller has given up. A lock without an owner is released again.
-      handle.token = result.token;
       return finish(handle, {}, step);
     case Method::unlock:
       return;
@@ -401,7 +402,12 @@ void LockClient::use_lock(const Handle& handle, bool shared, Step<LockClient>& s
 // rule out a pause between the two, which is why the resource checks the token.
 void LockClient::phase_timed_out(Handle& handle, Step<LockClient>& step) {
   if (handle.phase == Phase::idle || handle.phase == Phase::queued) return;
-  if (handle.phase == Phase::calling) return send_call(handle, step);
+  if (handle.phase == Phase::calling) {
+    const bool is_late = is_timed() && handle.call.method == Method::try_lock &&
+                         step.monotonic() - handle.called_at >= *config_.service.renewal_timeout;
+    if (is_late && !std::exchange(handle.is_given_up, true)) finish(handle, {}, step);
+    return send_call(handle, step);
+  }
   const NodeId resource = config_.job.resource_of(handle.key.value);
   if (!resource) return end_step(handle, true, step);
   if (config_.job.uses_store) {

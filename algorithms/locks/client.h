@@ -109,6 +109,7 @@ class LockClient : public WithMutants<LockClient> {
     std::optional<RequestId> owner;
     Time owner_heard;
     Time called_at;
+    bool is_given_up = false;   // The request of the open call has failed; see renewal_timeout.
     bool is_confirmed = false;  // The master has confirmed the lock for the oldest request.
     // Whether nothing happens to this key until its next request.
     bool is_at_rest() const {
