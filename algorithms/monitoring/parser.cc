@@ -152,7 +152,7 @@ class Parser {
     if (!accept(word)) fail(in_quotes(word));
   }
   std::string label() {
-    if (!token_.empty() && is_quote(token_[0])) refuse("a name in quotes");
+    if (!token_.empty() && is_quote(token_[0])) return text().word;
     if (!is_label_name(token_)) fail("the name of a label");
     return take();
   }
@@ -387,7 +387,9 @@ class Parser {
   }
 
   Matcher matcher() {
+    const bool is_quoted = !token_.empty() && is_quote(token_[0]);
     Matcher m{label(), ""};
+    if (is_quoted && sees({",", "}"})) return {std::string(metric_label), m.label};
     if (!sees({"=", "!=", "=~", "!~"})) fail("=, !=, =~ or !~");
     m.negated = token_.front() == '!';
     const bool is_pattern = take().back() == '~';

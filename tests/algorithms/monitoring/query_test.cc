@@ -90,7 +90,7 @@ TEST_CASE("numbers, durations and names have the forms of Prometheus 3") {
                                     {"x offset 60", 540},
                                     {"vector(1_000 + 0x10)", 1016},
                                     {"vector(1e20)", 1e20},
-                                    {"sum by (\"job\") (x)", 600}})
+                                    {"sum by (\"job\") ({\"x\", \"a.b\"=\"\"})", 600}})
     CHECK(value_of(engine, text, 10) == doctest::Approx(value));
 }
 
