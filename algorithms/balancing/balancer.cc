@@ -549,6 +549,7 @@ void Balancer::retry_or_end(PendingRequest& pending, Ending ending, std::optiona
   // connections would look idle, and attract more requests.
   pending.counts_as_load = keeps_endpoint && !config_.connections;
   if (pending.counts_as_load) ++load_of(pending.bound_endpoint);
+  retries_as_load_ += pending.counts_as_load;
   step.set_timer({Timer::retry, pending.ticket.value},
                  config_.backoff ? retries_.backoff(pending.retries, step) : config_.turnaround);
 }

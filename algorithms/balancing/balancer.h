@@ -418,6 +418,7 @@ class Balancer : public WithMutants<Balancer> {
   std::deque<Ticket> queue_;
   std::uint64_t queued_requests_ = 0;
   std::uint64_t outstanding_attempts_ = 0;
+  std::uint64_t retries_as_load_ = 0;  // So many pending requests have counts_as_load.
   LongLivedConnections long_lived_connections_;
   // Idle connections have no entry here.
   HashMap<ConnectionId, ConnectionUsers> connection_users_;

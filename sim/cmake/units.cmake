@@ -19,7 +19,7 @@ string(JOIN | ballast_cold_sources
   "^algorithms/monitoring/(parser|sources)[.]cc$")
 # These files of a cold folder run for each request, or each line of a file, so they are hot.
 set(ballast_hot_sources
-  "^sim/scenario/(json|read_file|recording_file|recording_lines|request_table|selection|table)[.]cc$")
+  "^sim/scenario/(json|read_file|recording_(file|lines)|request_table|selection|table)[.]cc$")
 
 # A folder is one translation unit, unless it is merged with others here. Each line has the name of
 # a unit and the pattern of its sources, and the first line that matches counts. A unit never joins

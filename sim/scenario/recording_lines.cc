@@ -106,11 +106,11 @@ std::string RecordingLines::advice_to_name(const std::string& words) const {
 std::string RecordingLines::read_first_rows() const {
   // A pipe cannot be read again.
   if (std::error_code error; !text_ && !std::filesystem::is_regular_file(path_, error)) return {};
-  constexpr std::uint32_t most_lines = 20;
+  constexpr std::uint32_t max_title_lines = 20;
   Problems ignored;
   std::vector<Note> notes;
   RecordingLines again(path_, ignored, notes, text_);
-  while (again.next() && again.at().line <= most_lines) {
+  while (again.next() && again.at().line <= max_title_lines) {
     if (Table table(again); !table.is_title()) return table.first_rows();
   }
   return {};

@@ -16,7 +16,8 @@ constexpr RequestFormat known_formats[] = {
     {R"($remote_addr - $_ [$start_time] "$request" $status $_ "$_" "$_" $_ "$_" )"
      R"("$upstream_addr" ${duration_ms}ms)"},
     // nginx's combined format, with whatever fields follow it.
-    {R"($remote_addr - $_ [$time_local] "$request" $status $further_fields)"},
+    {R"($remote_addr - $_ [$time] "$request" $status $further_fields)"},
+    {R"($remote_addr - $_ [$time] "$request" $status)"},
     {R"($remote_addr [$time_local] "$request" $status $further_fields)"},
     // JMeter's CSV. Its default properties set sampleresult.timestamp.start.
     {.marks = "timestamp elapsed label",

@@ -132,7 +132,7 @@ RoundTrips read_matrix(RecordingLines& file, Table& table) {
 bool has_only_names(RecordingLines& file) {
   const Table table(file);
   const auto is_name = [](const std::string& cell) {
-    return !is_unmeasured(cell) && !std::string_view("0123456789+-.,#").contains(cell.front());
+    return !is_unmeasured(cell) && !std::string_view("0123456789+-.,#<>").contains(cell.front());
   };
   return !table.is_title() && std::ranges::all_of(table.headings() | std::views::drop(1), is_name);
 }

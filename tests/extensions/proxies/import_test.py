@@ -114,7 +114,8 @@ class Import(Case):
     def refused(self, text, options, code):
         """Returns the errors of an import, which must write nothing."""
         (self.folder / "proxy").write_text(text)
-        answer = self.json_of(f"import proxy --out refused.json --accept {ACCEPTED[3]} {options}", code)
+        answer = self.json_of(f"import proxy --out refused.json --accept {ACCEPTED[3]} {options}",
+                              code)
         self.assertFalse((self.folder / "refused.json").exists())
         return answer["errors"]
 

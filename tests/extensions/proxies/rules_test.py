@@ -133,8 +133,9 @@ class Rules(simulator.Case):
     def test_patroni_steps_down_only_if_etcd_writes_for_longer_than_it_waits(self):
         scenario = self.imported(BACKEND.format(f"option httpchk GET /primary\n{CHECK}"))
         scenario["nodes"]["store"]["config"] = {"like": "etcd"}
+        self.assertIn('"renewal_timeout": "10s"', json.dumps(scenario))
         scenario["workload"] |= {"clients": 2, "timeout": "3s", "arrivals": {"poisson": "4/s"}}
-        for flush, least, most in ("500ms", 0, 0), ("13s", 30, 55):
+        for flush, least, most in ("500ms", 0, 0), ("13s", 44, 55):
             slow = {"at": "40s", "for": "100s", "slow_disk": {"nodes": "store", "flush": flush}}
             self.fails(scenario | {"duration": "200s", "faults": [slow]}, least, most)
 
@@ -179,7 +180,8 @@ class Rules(simulator.Case):
         for bare, written in [
                 (BACKEND.format("default-server check"), BACKEND.format(
                     "balance roundrobin\nretries 3\nretry-on conn-failure\nno option redispatch\n"
-                    "timeout queue 1s\nhttp-reuse safe\noption http-keep-alive\nhash-type map-based\n"
+                    "timeout queue 1s\nhttp-reuse safe\noption http-keep-alive\n"
+                    "hash-type map-based\n"
                     "default-server check inter 2s fall 3 rise 2 weight 1 maxconn 0 maxqueue 0")),
                 (nginx.format("", "", ""), nginx.format(
                     "worker_connections 512;", "weight=1 max_fails=1 fail_timeout=10 max_conns=0",

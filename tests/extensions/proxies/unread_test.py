@@ -157,6 +157,32 @@ def test_an_unknown_setting_is_reported_wherever_it_stands(kind):
         assert len(warnings) == 1, text
 
 
+UPSTREAM = "upstream app {{ {} server 10.0.0.1; }} server {{ {} }}"
+
+
+@pytest.mark.parametrize("text, names", [
+    (HAPROXY + " balance uri\n http-request set-path /x\n", ["http-request set-path"]),
+    (HAPROXY + " http-request set-path /x\n no option persist\n rate-limit sessions 0\n", []),
+    (HAPROXY.replace("  default_b", " acl few nbsrv(app) lt 2\n use_backend z if few\n default_b"),
+     ["use_backend"]),
+    (HAPROXY.replace("  option httpchk\n", "").replace("mode http", "mode http\n option httpchk"),
+     ["http-check"]),
+    (HAPROXY.replace("weight 2", "fall 3 rise 2 maxqueue 0 minconn 0"), []),
+    (HAPROXY.replace("weight 2", f"{UNKNOWN} secret"), [f"server {UNKNOWN}"]),
+    (UPSTREAM.format("hash $uri;", "location / { rewrite ^ /x break; proxy_pass http://app; }"),
+     ["rewrite"]),
+    (UPSTREAM.format("", "location /a { proxy_pass http://app; } "
+                         "location / { proxy_pass http://$b; }"),
+     ["proxy_pass"]),
+    (UPSTREAM.format("", "location / { include modules/a.conf; proxy_pass http://app; }"),
+     ["include modules/a.conf"]),
+    (json.dumps(with_cluster(type="ORIGINAL_DST")), ["clusters.type"]),
+    (json.dumps(envoy(limit(), more_filters=[{"name": "envoy.filters.http.cors"}])), [])],
+    ids=range(11))
+def test_whether_a_directive_is_harmless_may_depend_on_others(text, names):
+    assert [each["text"] for each in imported(text)[0]] == names
+
+
 def test_the_settings_of_another_backend_are_no_caveats():
     clusters = envoy(limit())
     clusters["static_resources"]["clusters"].append({"name": "b", "hosts": [], UNKNOWN: 1})

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <ranges>
 
 #include "sim/base/escape.h"
 #include "sim/base/similar_names.h"
@@ -13,6 +14,13 @@ namespace {
 // A remark shares its line with a reason, so a long directive is cut short.
 std::string shortened(const std::string& text) {
   return visible(utf8(text.size() > 60 ? text.substr(0, 57) + "..." : text));
+}
+
+// Three words say which directive is meant. A later one may be a password, as in a health check.
+std::string beginning_of(const Directive& directive) {
+  constexpr std::size_t shown = 3;
+  return joined(directive.words | std::views::take(shown) | std::ranges::to<Words>(), " ") +
+         (directive.words.size() > shown ? " ..." : "");
 }
 
 }  // namespace
@@ -87,8 +95,12 @@ std::size_t Draft::choose(const std::vector<RouteChoice>& routes) const {
 
 void Draft::report_unread() {
   for (const auto& [id, item] : inventory.listed) {
-    if (!inventory.read.contains(id))
-      result.remarks.emplace(id.at, Remark{shortened(item.name), item.fate, {item.reason}});
+    if (inventory.read.contains(id)) continue;
+    const bool changes_key = item.changes_path && is_among(logged_key, "path uri");
+    result.remarks.emplace(
+        id.at, Remark{shortened(item.name),
+                      changes_key ? Fate::ignored : item.fate,
+                      {changes_key ? "changes the path that the policy hashes" : item.reason}});
   }
 }
 
@@ -96,7 +108,7 @@ void Draft::note(const Directive& from, Fate fate, const std::string& reason) {
   inventory.mark_read({from.at});
   auto found = result.remarks.find(from.at);
   if (found == result.remarks.end())
-    found = result.remarks.emplace(from.at, Remark{shortened(joined(from.words, " ")), fate});
+    found = result.remarks.emplace(from.at, Remark{shortened(beginning_of(from)), fate});
   Remark& remark = found->second;
   if (fate == Fate::approximated || remark.fate == Fate::harmless) remark.fate = fate;
   if (std::ranges::count(remark.reasons, reason) == 0) remark.reasons.push_back(reason);

@@ -55,6 +55,7 @@ struct Inventory {
     std::string name;
     Fate fate;
     std::string reason;
+    bool changes_path = false;
   };
   std::map<ItemId, Item> listed;
   std::set<ItemId> read;
@@ -62,7 +63,7 @@ struct Inventory {
   // If an item is listed twice, the first listing holds.
   void list(const ItemId& id, const std::string& name, const Rule& rule) {
     const Fate fate = rule.fate == Fate::taken ? Fate::harmless : rule.fate;
-    listed.try_emplace(id, Item{name, fate, std::string(rule.reason)});
+    listed.try_emplace(id, Item{name, fate, std::string(rule.reason), rule.changes_path});
   }
   void mark_read(const ItemId& id) { read.insert(id); }
 };

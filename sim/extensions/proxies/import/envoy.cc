@@ -254,7 +254,11 @@ void read_route(const Resources::Route& route, Draft& draft) {
   if (has(action, "retry_policy") && route.host != &action)
     list_as_harmless(at(*route.host, "retry_policy"), draft);
   const Value& policy = at(has(action, "retry_policy") ? action : *route.host, "retry_policy");
-  if (!has(policy, "retry_on")) return list_as_harmless(policy, draft);
+  if (!has(policy, "retry_on")) {  // The timeout of an attempt holds even without retries.
+    if (has(policy, "per_try_timeout"))
+      read_fields(at(policy, "per_try_timeout"), "retry_policy.per_try_timeout", draft);
+    return list_as_harmless(policy, draft);
+  }
   const bool lists_503 =
       std::ranges::contains(at(policy, "retriable_status_codes").children, "503", &Value::text);
   list_as_harmless(at(policy, "retriable_status_codes"), draft);
@@ -409,7 +413,9 @@ void add_server(const Value& host, const Value& place, bool is_backup, bool uses
 }
 
 void read_servers(const Value& cluster, Resources& resources, Draft& draft) {
-  const bool uses_dns = is_among(lower(read_key(cluster, "type", draft).text), "strict_dns 1");
+  const std::string type = lower(at(cluster, "type").text);
+  if (!is_among(type, "original_dst 4")) read_key(cluster, "type", draft);
+  const bool uses_dns = is_among(type, "strict_dns 1");
   const Value& service = read_key(cluster, "eds_cluster_config.service_name", draft);
   const Value* assignment = cluster.find("load_assignment");
   if (assignment == nullptr)
@@ -518,9 +524,12 @@ RouteChoice choice_of(const Resources::Route& route) {
   for (const Value& entry : at(*route.host, "routes").children) {
     if (!encloses(entry, route.action)) continue;
     const Value& match = at(entry, "match");
-    choice.name = at(match, has(match, "path") ? "path" : "prefix").text;
+    std::vector<Value> conditions = match.children;
+    std::erase_if(conditions, [](const Value& each) { return each.key == "case_sensitive"; });
+    for (const char* key : {"prefix", "path", "path_separated_prefix", "safe_regex.regex"})
+      choice.name += at(match, key).text;
     choice.takes_remaining_traffic =
-        match.children.size() == 1 && has(match, "prefix") && choice.name.size() <= 1;
+        conditions.size() == 1 && has(match, "prefix") && choice.name.size() <= 1;
     choice.settings += to_json(at(entry, "typed_per_filter_config"));
   }
   return choice;
@@ -552,8 +561,9 @@ void list_keys(const Value& parent, const std::string& parent_name, const Resour
       is_list && !parent.key.ends_with("filters") && leads_to_chosen(parent);
   for (const Value& child : parent.children) {
     if (is_among(child.key, label_keys) || is_comment_key(child.key)) continue;
-    const bool is_in_use = is_read(child) || (is_list && !has_alternatives &&
-                                              std::ranges::any_of(child.children, is_read));
+    const bool is_in_use =
+        is_read(child) || child.key == "listener_filters" ||
+        (is_list && !has_alternatives && std::ranges::any_of(child.children, is_read));
     if (is_in_use || leads_to_chosen(child)) {
       list_keys(child, is_list ? parent_name : child.key, resources, draft);
     } else if (is_list) {
@@ -561,7 +571,7 @@ void list_keys(const Value& parent, const std::string& parent_name, const Resour
           id_of(child),
           has(child, "name") ? parent_name + " " + at(child, "name").text : parent_name,
           has_alternatives ? Rule{Fate::harmless, {}, "belongs to another route"}
-                           : rule_for({}, {}));
+                           : rule_for(envoy_rules(), {at(child, "name").text}));
     } else {
       draft.inventory.list(id_of(child),
                            parent_name.empty() ? child.key : parent_name + "." + child.key,

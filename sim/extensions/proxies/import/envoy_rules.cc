@@ -1,5 +1,5 @@
 // The keys of Envoy, by its API v3. The modelled ones are `fields` in envoy.cc, or belong to routes
-// and servers. A key with a value names that value's default.
+// and servers. A key with a value names that value's default. A filter counts by its name.
 #include "sim/extensions/proxies/import/rules.h"
 
 namespace ballast::importing {
@@ -9,12 +9,11 @@ using enum Fate;
 
 constexpr Rule rules_of_envoy[] = {
     {harmless,
-     "admin node stats_* access_log* tracing metadata secrets layered_runtime runtime_key "
+     "admin node stats_* access_log* tracing metadata secrets runtime_key "
      "track_cluster_stats alt_stat_name event_log_path always_log_health_check_failures "
      "decorator",
      "concerns the process, logs and statistics"},
-    {harmless, "transport_socket tls_context listener_filters",
-     "concerns TLS, whose time counts as service time"},
+    {harmless, "transport_socket tls_context", "concerns TLS, whose time counts as service time"},
     {harmless,
      "codec_type use_remote_address xff_num_trusted_hops generate_request_id server_name "
      "server_header_transformation request_headers_to_* response_headers_to_* prefix_rewrite "
@@ -48,6 +47,14 @@ constexpr Rule rules_of_envoy[] = {
      "close_connections_on_host_health_failure:false hash_function:xx_hash "
      "overprovisioning_factor:140",
      "is the default"},
+    {harmless,
+     "*.cors *.grpc_web *.tls_inspector *.http_inspector *.proxy_protocol cors "
+     "preserve_external_request_id always_set_request_id_in_response request_id_extension "
+     "internal_address_config include_*attempt_count* strip_*_host_port",
+     "reads or changes headers and framing"},
+    {harmless, "upstream_connection_options ignore_health_on_host_removal idle_timeout:3600s",
+     "concerns idle connections, and hosts that leave"},
+    {ignored, "layered_runtime", "its keys may override any setting of the cluster"},
     {ignored, "*jitter*", "the model's intervals have no jitter"},
     {ignored, "enforcing_* split_external_local_origin_errors success_rate_stdev_factor",
      "the model has only the default"},

@@ -17,6 +17,7 @@ constexpr std::string_view section_words =
     "global defaults frontend backend listen resolvers peers userlist mailers cache program ring "
     "http-errors fcgi-app log-forward log-profile crt-store traces acme";
 
+constexpr std::string_view closing_options = "http-keep-alive http-server-close httpclose";
 constexpr std::string_view check_options =
     "httpchk tcp-check mysql-check pgsql-check redis-check external-check ldap-check smtpchk "
     "ssl-hello-chk spop-check";
@@ -25,7 +26,7 @@ constexpr std::string_view check_options =
 constexpr std::string_view parameters_with_values =
     "verify verifyhost ca-file crt crt-list crl-file sni check-sni ciphers ciphersuites curves "
     "ecdhe alpn npn proto resolvers resolve-prefer resolve-opts init-addr addr source cookie track "
-    "on-marked-up hash-key name interface mode user group";
+    "agent-send agent-addr ca-sign-pass on-marked-up hash-key name interface mode user group";
 
 // Returns the words that name a directive without its "no", such as "option httplog".
 Words keyword_of(const Directive& line) {
@@ -46,19 +47,21 @@ bool looks_like_keyword(const std::string& word) {
 }
 
 // Lists the parameter at `i` of a server or a listener, and moves `i` to its value if it has one.
-void list_parameter(const Directive& line, std::size_t& i, Draft& draft) {
+// What follows an unknown parameter may be its value, and so a password. Such a word is not named.
+void list_parameter(const Directive& line, std::size_t& i, std::size_t& last_unknown,
+                    Draft& draft) {
   const std::string& word = line.words[i];
-  if (is_among(word, parameters_with_values)) ++i;
-  if (!looks_like_keyword(word)) return;
   const std::string owner = line.words[0] == "bind" ? "bind" : "server";
-  const Rule& rule = rule_for(haproxy_rules(), {owner, word});
+  const Rule& rule = rule_for(haproxy_rules(), {owner, word, line.word(i + 1)});
   constexpr std::string_view modelled =
       "check backup disabled weight maxconn inter fastinter downinter slowstart on-marked-down";
   if (rule.names.contains(owner + ":")) {
     draft.inventory.list({line.at, word}, owner + " " + word, rule);
-  } else if (word.size() <= 3 || !draft.note_typo(line, {owner, word}, modelled)) {
+  } else if (looks_like_keyword(word) && std::exchange(last_unknown, i) + 1 != i &&
+             (word.size() <= 3 || !draft.note_typo(line, {owner, word}, modelled))) {
     draft.inventory.list({line.at, word}, owner + " " + word, rule_for({}, {}));
   }
+  if (is_among(word, parameters_with_values)) ++i;
 }
 
 struct Section {
@@ -172,11 +175,24 @@ std::vector<Section> sections_of(std::string_view text, std::uint32_t source, Dr
 struct Frontend {
   const Directive* limit = nullptr;
   const Directive* client_timeout = nullptr;
+  const Directive* closing = nullptr;  // This says whether connections outlast a request.
 };
 
 class Backend {
  public:
   explicit Backend(Draft& draft) : draft_(draft) {}
+
+  // Within a section, the steps of a check replace those that it inherits, and so also the request
+  // of an inherited option httpchk. HAProxy 2.6 then marks every server down.
+  void add_section(const Section& section) {
+    const auto is_step = [](const Directive& line) { return line.words[0] == "http-check"; };
+    const Directive* const inherited = last_["check"];
+    if (std::ranges::any_of(section.lines, is_step)) check_steps_.clear();
+    for (const Directive& line : section.lines) add(line);
+    const auto step = std::ranges::find_if(section.lines, is_step);
+    if (step != section.lines.end() && inherited != nullptr && last_["check"] == inherited)
+      draft_.ignore(*step, "http-check", "it needs option httpchk in its own section");
+  }
 
   void add(const Directive& line) {
     const Words keyword = keyword_of(line);
@@ -191,9 +207,7 @@ class Backend {
     if (name == "contimeout") name = "timeout:connect";
     if (name == "srvtimeout") name = "timeout:server";
     if (keyword[0] == "option" && is_among(keyword[1], check_options)) name = "check";
-    if (keyword[0] == "option" &&
-        is_among(keyword[1], "http-keep-alive http-server-close httpclose"))
-      name = "closing";
+    if (keyword[0] == "option" && is_among(keyword[1], closing_options)) name = "closing";
     if (fate == Fate::taken) last_[name] = &line;
     if (fate != Fate::ignored) return;
     if (keyword[0] == "option") draft_.note_typo(line, keyword, "redispatch allbackups");
@@ -230,7 +244,7 @@ class Backend {
       draft_.pin_connections();
       choose_timeout_of_tcp(frontend.client_timeout);
     } else {
-      read_reuse();
+      read_reuse(frontend);
     }
     if (mode != nullptr) {
       if (!is_among(mode->word(1), "tcp http")) draft_.reject(*mode, mode->word(1), "tcp or http");
@@ -253,6 +267,10 @@ class Backend {
           draft_.note(*line, Fate::approximated, "before 3.2.1, HAProxy may wait as long as inter");
       }
     }
+    // `timeout server` begins after the handshake, so without a timeout that lasts until TCP gives
+    // up.
+    if (!draft_.has("connect_timeout") && draft_.has("per_try_timeout"))
+      draft_.set("connect_timeout", "\"300s\"");
     read_retries();
     if (const Directive* line = last_["check"]; line != nullptr && line->words[0] != "no")
       read_check(*line);
@@ -273,11 +291,13 @@ class Backend {
 
  private:
   // A request is the first of its client's connection, and only `always` lets that reuse another.
-  void read_reuse() {
+  void read_reuse(const Frontend& frontend) {
     const Directive *reuse = last_["http-reuse"], *closing = last_["closing"];
-    const bool closes =
-        closing != nullptr && closing->words[0] != "no" && closing->word(1) != "http-keep-alive";
-    if (reuse != nullptr && reuse->word(1) == "always" && !closes)
+    const auto closes = [](const Directive* line) {
+      return line != nullptr && line->words[0] != "no" && line->word(1) != "http-keep-alive";
+    };
+    if (closes(frontend.closing)) closing = frontend.closing;
+    if (reuse != nullptr && reuse->word(1) == "always" && !closes(closing))
       return draft_.take(*reuse, "keepalive", "1000000");
     for (const Directive* line : {reuse, closing}) {
       if (line != nullptr) draft_.note(*line, Fate::taken, "a connection for each request");
@@ -458,7 +478,7 @@ class Backend {
                        {"maxqueue", "max_queue"},
                        {"error-limit", "observe.error_limit"}};
     Server& server = into.server;
-    for (std::size_t i = first; i < line.words.size(); ++i) {
+    for (std::size_t i = first, last_unknown = SIZE_MAX; i < line.words.size(); ++i) {
       const std::string& word = line.words[i];
       if (is_among(word, "check no-check")) {
         into.is_checked = word == "check";
@@ -495,7 +515,7 @@ class Backend {
           draft_.reject(line, line.word(i), "shutdown-sessions");
         server.shared["on_marked_down"] = json_of("end_requests");
       } else {
-        list_parameter(line, i, draft_);
+        list_parameter(line, i, last_unknown, draft_);
       }
     }
   }
@@ -511,8 +531,14 @@ class Backend {
     server.address = line.words[address];
     if (parameters.is_checked) longest_interval_ = std::max(longest_interval_, parameters.interval);
     const bool observes = server.shared["observe.layer"].starts_with("\"layer");
+    const Options defaults{{"probe_failures", "3"},
+                           {"probe_successes", "2"},
+                           {"max_queue", "0"},
+                           {"observe.error_limit", "10"},
+                           {"observe.on_error", json_of("fail_check")}};
     std::erase_if(server.shared, [&](const auto& each) {
-      return (!parameters.is_checked && each.first != "max_queue") ||
+      return std::ranges::contains(defaults, each) ||
+             (!parameters.is_checked && each.first != "max_queue") ||
              (!observes && each.first.starts_with("observe."));
     });
     if (is_template) {
@@ -536,19 +562,25 @@ class Backend {
 };
 
 void list_directive(const Directive& line, Draft& draft) {
-  for (std::size_t i = 2; line.words[0] == "bind" && i < line.words.size(); ++i)
-    list_parameter(line, i, draft);
+  for (std::size_t i = 2, last_unknown = SIZE_MAX; line.words[0] == "bind" && i < line.words.size();
+       ++i)
+    list_parameter(line, i, last_unknown, draft);
   const Words keyword = keyword_of(line);
   draft.inventory.list({line.at}, (line.words[0] == "no" ? "no " : "") + joined(keyword, " "),
-                       rule_for(haproxy_rules(), keyword));
+                       rule_for(haproxy_rules(), line.words));
 }
 
-// Returns the lines of a section, after those that it inherits.
-std::vector<const Directive*> lines_of(const Section& own, const std::vector<Section>& sections) {
+// Returns a section, after those from which it inherits.
+std::vector<const Section*> chain_of(const Section& own, const std::vector<Section>& sections) {
   std::vector chain{&own};
   while (chain.back()->defaults) chain.push_back(&sections[*chain.back()->defaults]);
+  std::ranges::reverse(chain);
+  return chain;
+}
+
+std::vector<const Directive*> lines_of(const Section& own, const std::vector<Section>& sections) {
   std::vector<const Directive*> lines;
-  for (const Section* section : chain | std::views::reverse) {
+  for (const Section* section : chain_of(own, sections)) {
     for (const Directive& line : section->lines) lines.push_back(&line);
   }
   return lines;
@@ -565,6 +597,7 @@ Frontend frontend_of(const Section& section, const std::vector<Section>& section
     const std::string name = joined(keyword_of(*line), ":");
     if (is_among(name, "timeout:client clitimeout")) frontend.client_timeout = line;
     if (name == "maxconn") frontend.limit = line;
+    if (is_among(keyword_of(*line).back(), closing_options)) frontend.closing = line;
   }
   for (const Section& global : sections) {
     for (const Directive& line : global.lines) {
@@ -594,7 +627,7 @@ const Section& entrance_of(const Section& backend, const std::vector<Section>& s
       is_default |= line->words.size() == 2;
     }
     if (!leads_there) continue;
-    const auto [limit, timeout] = frontend_of(section, sections, draft);
+    const auto [limit, timeout, closing] = frontend_of(section, sections, draft);
     entrances.push_back(&section);
     routes.push_back({section.head.at, section.head.word(1), is_default,
                       formatted("{} {}", limit == nullptr ? "" : limit->words.back(),
@@ -603,15 +636,31 @@ const Section& entrance_of(const Section& backend, const std::vector<Section>& s
   return entrances.empty() ? backend : *entrances[draft.choose(routes)];
 }
 
+// The workload is what reaches the backend, unless the state of servers decides that.
+void find_failover_rules(const std::vector<const Directive*>& lines, Draft& draft) {
+  Words names = split(
+      "nbsrv srv_is_up connslots queue avg_queue be_conn be_conn_free be_sess_rate "
+      "srv_conn srv_conn_free srv_queue",
+      " ");
+  for (const Directive* line : lines) {
+    const bool looks_at_servers =
+        std::ranges::any_of(line->words | std::views::drop(2), [&](const std::string& word) {
+          return std::ranges::contains(names, split(word + "(.", "!(").front());
+        });
+    if (looks_at_servers && line->words[0] == "acl") names.push_back(line->word(1));
+    if (looks_at_servers && line->words[0] == "use_backend")
+      draft.ignore(*line, "use_backend", "the model sends no request to another backend");
+  }
+}
+
 // Lists each line that the backend's requests pass. Any other section is listed as a whole.
 void list_sections(const std::vector<Section>& sections, const Section& backend,
                    const Section& entrance, Draft& draft) {
-  std::set<const Directive*> on_path;
-  on_path.insert_range(lines_of(backend, sections));
-  on_path.insert_range(lines_of(entrance, sections));
+  std::vector<const Section*> on_path = chain_of(backend, sections);
+  on_path.append_range(chain_of(entrance, sections));
   for (const Section& section : sections) {
     if (section.head.words[0] == "global" ||
-        (!section.lines.empty() && on_path.contains(&section.lines.front()))) {
+        (!section.lines.empty() && std::ranges::contains(on_path, &section))) {
       for (const Directive& line : section.lines) list_directive(line, draft);
     } else {
       draft.inventory.list({section.head.at}, section.head.words[0] + " " + section.head.word(1),
@@ -644,7 +693,8 @@ void read_haproxy(std::string_view text, std::uint32_t source, Draft& draft) {
   const Section& section = *backends[*chosen];
   const Section& entrance = entrance_of(section, sections, draft);
   Backend backend(draft);
-  for (const Directive* line : lines_of(section, sections)) backend.add(*line);
+  for (const Section* each : chain_of(section, sections)) backend.add_section(*each);
+  find_failover_rules(lines_of(entrance, sections), draft);
   backend.finish(frontend_of(entrance, sections, draft));
   list_sections(sections, section, entrance, draft);
   draft.result.logged.servers = {names[*chosen]};

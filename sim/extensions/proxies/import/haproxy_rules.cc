@@ -39,8 +39,8 @@ constexpr Rule rules_of_haproxy[] = {
      "option:originalto option:accept-invalid-http-* option:http-buffer-request "
      "option:http-pretend-keepalive option:http-ignore-probes http-send-name-header "
      "http-*:set-header http-*:add-header http-*:del-header http-*:replace-header "
-     "http-*:replace-value http-request:set-path* http-request:replace-path* "
-     "http-request:set-uri http-request:replace-uri http-request:set-query http-*:set-var* "
+     "http-*:replace-value "
+     "http-*:set-var* "
      "reqadd rspadd reqidel rspidel server:send-proxy* server:check-send-proxy",
      "changes the content of messages, but not their way"},
     {harmless,
@@ -72,6 +72,13 @@ constexpr Rule rules_of_haproxy[] = {
     {harmless, "server:cookie fullconn", "has an effect only with cookie or minconn"},
     {harmless, "tcp-request:inspect-delay",
      "waits only while a rule lacks data, and requests arrive whole"},
+    {harmless,
+     "http-request:set-path* http-request:replace-path* http-request:set-uri "
+     "http-request:replace-uri http-request:set-query",
+     "changes the path, but not the way", /*changes_path=*/true},
+    {harmless,
+     "no:option:* rate-limit:sessions:0 maxconnrate:0 maxsessrate:0 server:minconn:0 nbproc:1",
+     "is the default"},
     {ignored,
      "cookie dynamic-cookie-key stick appsession use-server force-persist ignore-persist "
      "option:persist option:prefer-last-server",

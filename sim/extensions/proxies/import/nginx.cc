@@ -20,6 +20,8 @@ struct Pass {
   Nesting around;
 
   std::string module() const { return line->words[0].substr(0, line->words[0].size() - 4); }
+  // Such a pass may lead to any upstream.
+  bool has_variable_target() const { return target.starts_with('$'); }
   // A block inherits the lines of a name only if it has none of its own.
   std::vector<const Block*> all(std::string_view name) const {
     std::vector<const Block*> found;
@@ -307,6 +309,9 @@ void read_pass(const Pass& pass, Draft& draft) {
   const auto own = [&](const char* name) { return pass.find(pass.module() + name); };
   const Block* conditions = own("next_upstream");
   draft.note(*pass.line, Fate::taken, "the settings that hold here");
+  if (pass.has_variable_target())
+    draft.ignore(*pass.line, pass.line->words[0],
+                 "a variable names the upstream; see also --route");
   if (is_stream(pass.around)) {
     draft.pin_connections();
     draft.set("retry_on", "[\"connect\"]");
@@ -415,7 +420,7 @@ void read_nginx(const std::string& file, std::string_view text, std::uint32_t so
 
   const Upstream* upstream = targets[draft.result.backend];
   std::erase_if(survey.passes, [&](const Pass& pass) {
-    return pass.target != draft.result.backend ||
+    return (pass.target != draft.result.backend && !pass.has_variable_target()) ||
            (upstream != nullptr && is_stream(pass.around) != is_stream(upstream->around));
   });
   const std::vector routes =

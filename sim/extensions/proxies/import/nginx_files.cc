@@ -177,10 +177,6 @@ class Includes {
   // A file elsewhere may be private, or belong to another nginx than the imported one.
   std::vector<const Block*> real_files(const Directive& line) {
     const std::string name = line.word(1);
-    if (name.ends_with("mime.types") || name.contains("modules")) {
-      draft_.note(line, Fate::harmless, "names types of files, or loads modules");
-      return {};
-    }
     const std::filesystem::path pattern = folder_ / name;
     const Words paths = paths_matching(pattern);
     const auto is_allowed = [&](const std::string& path) {
@@ -189,8 +185,12 @@ class Includes {
     const bool may_be_empty = name.find_first_of("*?[") != name.npos && !name.starts_with('/') &&
                               !paths_matching(pattern.parent_path()).empty();
     if (paths.empty() ? !may_be_empty : !std::ranges::all_of(paths, is_allowed)) {
-      draft_.ignore(line, "include " + name,
-                    "it is not in the folder of the file; import the output of nginx -T");
+      if (name.ends_with("mime.types") || name.contains("nginx/modules")) {
+        draft_.note(line, Fate::harmless, "names types of files, or loads modules");
+      } else {
+        draft_.ignore(line, "include " + name,
+                      "it is not in the folder of the file; import the output of nginx -T");
+      }
       return {};
     }
     std::vector<const Block*> files;

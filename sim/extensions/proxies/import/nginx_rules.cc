@@ -34,7 +34,7 @@ constexpr Rule rules_of_nginx[] = {
      "chunked_transfer_encoding absolute_redirect port_in_redirect limit_*_status",
      "changes the content of messages, but not their way"},
     {harmless,
-     "listen server_name* root alias index autoindex try_files rewrite return break internal "
+     "listen server_name* root alias index autoindex return break internal "
      "allow deny satisfy auth_basic* client_max_body_size",
      "selects the route; the workload is what reaches this one"},
     {harmless,
@@ -55,6 +55,13 @@ constexpr Rule rules_of_nginx[] = {
      "has an effect only with another directive"},
     {harmless, "*_cache:off limit_*_dry_run:off server:slow_start=0 auth_request:off mirror:off",
      "is the default"},
+    {harmless, "rewrite try_files merge_slashes:off", "changes the path, but not the way",
+     /*changes_path=*/true},
+    {harmless, "*_cache_methods *_cache_revalidate *_cache_min_uses *_cache_background_update",
+     "has an effect only with a cache"},
+    {harmless, "more_set_headers more_clear_headers msie_padding *_force_ranges *_pass_request_*",
+     "changes the content of messages, but not their way"},
+    {harmless, "*_store:off limit_rate:0 *_limit_rate:0 merge_slashes:on", "is the default"},
     {ignored, "*_request_buffering:off", "nginx then retries no request with a body"},
     {ignored, "*_cache", "the model forwards every request"},
     {ignored, "health_check queue sticky server:slow_start=* server:route=* server:service=*",

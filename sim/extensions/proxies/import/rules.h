@@ -17,6 +17,7 @@ struct Rule {
   // as in "option:httplog" or "proxy_cache:off".
   std::string_view names;
   std::string_view reason;
+  bool changes_path = false;  // It is then not harmless under a policy that hashes the path.
 };
 
 std::span<const Rule> haproxy_rules();

@@ -106,7 +106,8 @@ bool LineFields::set(Field field, std::string_view text) {
   Entry& old = entries_[static_cast<std::size_t>(role)];
   if (role == start || role == end) {
     const std::optional<TimeStamp> stamp = parse_date(text);
-    if (!stamp) return false;
+    // nginx's local time has no Z, unlike the stamp of Envoy that stands at the same place.
+    if (!stamp || (field.name == "time_local" && text.ends_with('Z'))) return false;
     // A line may give one moment twice. Keep the first stamp that has fractions of a second.
     if (old.has_fraction) return true;
     entry.time = stamp->time;

@@ -46,7 +46,8 @@ HAPROXY = [
     ("default-server servers", .15, "rise 1|rise 2|rise 3"),
     ("default-server servers", .08, "fastinter 200ms|downinter 3s"),
     ("default-server servers", .06, "slowstart 4s|on-marked-down shutdown-sessions"),
-    ("default-server servers", .04, "observe layer4 error-limit 3|observe layer7 on-error mark-down"),
+    ("default-server servers", .04,
+     "observe layer4 error-limit 3|observe layer7 on-error mark-down"),
     ("default-server servers", .12, "maxconn 0|maxconn 2|maxconn 5|maxconn 2 maxqueue 4"),
     ("default-server servers", .015, "minconn 1|on-marked-up shutdown-backup-sessions"),
     ("first-server", .03, "fall 1|maxconn 2|no-check")]
@@ -59,7 +60,8 @@ NGINX = [
     ("upstream-end", .1, "keepalive_timeout 1s|keepalive_requests 1000|keepalive_time 1h"),
     (LOCATIONS, .2, "proxy_http_version 1.1|proxy_http_version 1.1|proxy_http_version 1.0"),
     (LOCATIONS, .25, 'proxy_set_header Connection ""|proxy_set_header Host $host'),
-    (LOCATIONS, .35, "proxy_connect_timeout 300ms|proxy_connect_timeout 2|proxy_connect_timeout 60s"),
+    (LOCATIONS, .35,
+     "proxy_connect_timeout 300ms|proxy_connect_timeout 2|proxy_connect_timeout 60s"),
     (LOCATIONS, .4, "proxy_read_timeout 700ms|proxy_read_timeout 2s|proxy_read_timeout 1m"),
     (LOCATIONS, .1, "proxy_send_timeout 500ms|send_timeout 1s|keepalive_timeout 1s"),
     (LOCATIONS, .2, "|".join("proxy_next_upstream " + each for each in [
