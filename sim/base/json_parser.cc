@@ -49,11 +49,4 @@ bool parse_json_events(std::string_view text, JsonComments comments, JsonHandler
                              /*strict=*/true, comments == JsonComments::skipped);
 }
 
-std::optional<std::string> canonical_json_number(const std::string& digits) {
-  constexpr double largest = std::numeric_limits<double>::max();
-  const double value = std::strtod(digits.c_str(), nullptr);
-  if (value > largest || value < -largest) return std::nullopt;
-  return nlohmann::json(value).dump();
-}
-
 }  // namespace ballast

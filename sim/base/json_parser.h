@@ -38,8 +38,4 @@ enum class JsonComments : std::uint8_t { rejected, skipped };
 // Returns whether the whole text was parsed.
 bool parse_json_events(std::string_view text, JsonComments comments, JsonHandler& handler);
 
-// Rounds a JSON number to a double and spells it in one way: "1.50" and "15e-1" both become "1.5".
-// Returns nothing if the number is too large for a double.
-std::optional<std::string> canonical_json_number(const std::string& digits);
-
 }  // namespace ballast

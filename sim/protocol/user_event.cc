@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/escape.h"
+#include "sim/base/json_number.h"
 #include "sim/base/secrets.h"
 #include "sim/base/similar_names.h"
 #include "sim/base/value.h"
@@ -62,6 +63,13 @@ class UserEventKind final : public FactKind {
 
 const UserEventKind user_event_kind;
 
+// Checks compare the texts of values, so equal values must have the same text.
+void normalise(Value& value) {
+  if (value.is(Value::Kind::number)) value.text = normal_json_number(value.text);
+  if (value.is(Value::Kind::object)) std::ranges::stable_sort(value.children, {}, &Value::key);
+  for (Value& child : value.children) normalise(child);
+}
+
 // Traces write the name of a fact without escapes, and an SDK accepts any name.
 Blob printable_event_name(std::string_view name) {
   std::string printable = visible(utf8(without_secrets(name)));
@@ -78,7 +86,10 @@ std::string_view EventField::plain_value() const {
   return value.starts_with('"') ? value.substr(1, value.size() - 2) : value;
 }
 
-std::vector<EventField> event_fields_of(const Value& body) {
+std::vector<EventField> event_fields_of(const Value& given) {
+  Value body = given;
+  if (!body.is(Value::Kind::object)) normalise(body);
+  for (Value& member : body.children) normalise(member);
   std::vector<EventField> fields;
   if (body.is(Value::Kind::object)) {
     for (const Value& member : body.children) fields.emplace_back(member.key, member);

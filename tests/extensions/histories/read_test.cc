@@ -239,7 +239,7 @@ not json
 {"process":0,"type":"info","f":"read"}
 {"process":0,"type":"invoke","f":"read"}
 [1]
-{"process":2,"type":"invoke","f":"write","value":1e400}
+{"process":2,"type":"invoke","f":"write","value":1e}
 )");
   CHECK(codes_of(problems, ErrorPlaces::shown) ==
         "1:1 unknown_name [read], 2:1 inconsistent_history, 3:1 inconsistent_history, "

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <utility>
 
+#include "sim/base/json_number.h"
 #include "sim/base/json_parser.h"
 #include "sim/extensions/histories/reading/operation_reader.h"
 
@@ -192,10 +193,11 @@ class Tree final : public JsonHandler {
     return add({.kind = Datum::Kind::integer, .integer = value});
   }
   bool other_number(const std::string& digits) override {
-    const std::optional<std::string> canonical = canonical_json_number(digits);
-    if (!canonical) return parse_error({0, true, {}});
-    const bool whole = digits.find_first_of(".eE") == std::string::npos;
-    return other(whole ? digits : *canonical);
+    std::string normal = normal_json_number(digits);
+    std::int64_t whole = 0;
+    const char* const end = normal.data() + normal.size();
+    const bool fits = std::from_chars(normal.data(), end, whole) == std::from_chars_result{end, {}};
+    return fits ? integer(whole) : other(std::move(normal));
   }
   bool string(std::string& value) override {
     return add({.kind = Datum::Kind::text, .text = std::move(value)});
