@@ -30,7 +30,12 @@ bool are_neighbours(Neighbours shape, std::int64_t a, std::int64_t b, std::int64
     case Neighbours::line:
       return b == a + 1;
     case Neighbours::tree:
-      return b == 2 * a + 1 || b == 2 * a + 2;
+    case Neighbours::tree2:
+      return a != b && a == (b - 1) / 2;
+    case Neighbours::tree3:
+      return a != b && a == (b - 1) / 3;
+    case Neighbours::tree4:
+      return a != b && a == (b - 1) / 4;
     case Neighbours::total:
       break;
   }
@@ -186,12 +191,15 @@ class NodeIncarnation {
   }
 
   void continue_setup(const Value& reply) {
-    if (awaited_.empty()) return;
-    if (get(reply, "type").text != awaited_ + "_ok") {
-      throw ProgramError{
-          {"wrong_setup_reply", "the node gave a wrong answer"},
-          " to " + awaited_,
-          ": " + excerpt(to_json(reply)) + "; expected the type " + awaited_ + "_ok"};
+    if (awaited_.empty() || integer_of(get(reply, "in_reply_to")) != (awaited_ == "init" ? 1 : 2))
+      return;
+    // Maelstrom has no schema for the reply to init; see its db.clj.
+    std::string form = awaited_ == "init" ? "" : missed_members(reply, {});
+    if (get(reply, "type").text != awaited_ + "_ok") form = "the type " + awaited_ + "_ok";
+    if (!form.empty()) {
+      throw ProgramError{{"wrong_setup_reply", "the node gave a wrong answer"},
+                         " to " + awaited_,
+                         ": " + excerpt(to_json(reply)) + "; expected " + form};
     }
     if (awaited_ == "init" && options_.workload == WorkloadKind::broadcast) {
       awaited_ = "topology";

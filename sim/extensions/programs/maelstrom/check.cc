@@ -1,4 +1,4 @@
-// The promise of a Maelstrom workload; see scenarios/guide/how-to/maelstrom.md.
+// The promise of a Maelstrom workload; see scenarios/guide/how-to/nodes.md.
 #include <set>
 
 #include "sim/base/rounded.h"

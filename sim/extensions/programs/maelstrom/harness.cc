@@ -90,6 +90,11 @@ class MaelstromClient final : public Wrapper {
     if (timer == service_timer()) return end_delay(context);
     if (stopped_ && timer_name(timer) != "deadline") return;
     inner_->fire(timer, context);
+    for (const Fact& fact : context.effects->facts) {
+      const Call* over = fact.is<Returned>() ? find(fact.get<Returned>().request) : nullptr;
+      if (over != nullptr)
+        calls_[static_cast<std::size_t>(over - calls_.data())].is_given_up = true;
+    }
     translate_requests(context);
   }
 
@@ -193,16 +198,17 @@ class MaelstromClient final : public Wrapper {
   void take_reply(NodeId from, Value reply, StepContext& context) {
     const auto number =
         static_cast<std::size_t>(integer_of(take(reply, "in_reply_to")).value_or(0));
-    if (number == 0 || number > calls_.size()) {
-      return object(from, reply, "the \"msg_id\" of a request as \"in_reply_to\"", context);
-    }
+    // As in Maelstrom's client.clj, a client skips all but the reply that it waits for.
+    if (number == 0 || number > calls_.size()) return;
     Call& call = calls_[number - 1];
     if (!call.reply.is(Value::Kind::null)) return;
-    take(reply, "msg_id");
     call.reply = std::move(reply);
     if (const std::string form = missed_form(workload_, call); !form.empty()) {
-      return object(from, call.reply, form, context);
+      const Value malformed = std::exchange(call.reply, {});
+      if (!call.is_given_up) object(from, malformed, form, context);
+      return;
     }
+    take(call.reply, "msg_id");
     Returned returned{call.id, outcome_of(workload_, call), summary_of(call)};
     if (call.is_final) return append(context.effects->facts, returned);
 

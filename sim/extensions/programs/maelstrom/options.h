@@ -1,4 +1,4 @@
-// The "config" of a group of Maelstrom nodes; see scenarios/guide/how-to/maelstrom.md.
+// The "config" of a group of Maelstrom nodes; see scenarios/guide/how-to/nodes.md.
 #pragma once
 
 #include <any>
@@ -28,7 +28,7 @@ constexpr auto enumerators(WorkloadKind) {
 }
 
 // The neighbours that the message `topology` suggests.
-BALLAST_ENUM(Neighbours, grid, line, tree, total);
+BALLAST_ENUM(Neighbours, grid, line, tree, total, tree2, tree3, tree4);
 
 struct Options {
   WorkloadKind workload = WorkloadKind::echo;

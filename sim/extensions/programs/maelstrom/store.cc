@@ -32,7 +32,7 @@ class CallReader {
       put(add(op, {}, "echo", values_.json(member(op.result, "echo"))).request, "echo",
           values_.json(op.argument));
     } else if (op.f == "add") {
-      add(op, {Operation::add, 0, op.argument % max_delta}, "value", "null");
+      add(op, {Operation::add, 0, op.argument % max_delta}, "", "");
     } else {
       add(op, {Operation::read}, op.f == "read" ? "value" : "id", values_.json(op.result));
     }
@@ -78,7 +78,7 @@ class CallReader {
     call.request = request_for(workload_, command, 1, offset);
     call.reply = parsed("{}");
     put(call.reply, "type", to_json(get(call.request, "type").text + "_ok"));
-    put(call.reply, name, result);
+    if (!name.empty()) put(call.reply, name, result);
     call.operation.number = op.line;
     call.operation.process = static_cast<std::uint64_t>(op.process);
     call.operation.outcome = op.outcome == "ok"     ? Completion::ok

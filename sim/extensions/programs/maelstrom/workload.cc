@@ -173,14 +173,30 @@ Value request_for(WorkloadKind workload, const Command& command, std::uint64_t k
   return parsed(json);
 }
 
+std::string missed_members(const Value& reply, std::string_view result) {
+  for (const Value& member : reply.children) {
+    const std::string& key = member.key;
+    if (key == "msg_id" && !integer_of(member))
+      return "a whole number in \"msg_id\", or no such member";
+    if (key != "type" && key != "msg_id" && key != "in_reply_to" && key != other_source &&
+        (key != result || result.empty()))
+      return "no member " + in_quotes(key);
+  }
+  return "";
+}
+
 std::string missed_form(WorkloadKind workload, const Call& call) {
   const std::string& asked = get(call.request, "type").text;
   const std::string& type = get(call.reply, "type").text;
   if (type == "error") return "";
   if (type != asked + "_ok") return "the type " + asked + "_ok or error";
   const std::string_view member = result_member(workload, asked);
-  if (member.empty()) return "";
-  if (call.reply.find(member) == nullptr) return "the member " + in_quotes(member);
+  if (!member.empty() && call.reply.find(member) == nullptr)
+    return "the member " + in_quotes(member);
+  if (std::string form = missed_members(call.reply, member); !form.empty() || member.empty())
+    return form;
+  if ((member == "msgs" || member == "offsets") && !get(call.reply, member).is(Value::Kind::object))
+    return "an object in " + in_quotes(member);
   const std::string form = missed_result(workload, call);
   return form.empty() ? form : "in " + in_quotes(member) + " " + form;
 }

@@ -15,6 +15,7 @@ struct Call {
   NodeId server;
   bool is_final = false;  // a final read, which is no part of the scenario's workload
   Value request;
+  bool is_given_up = false;
   Value reply = {};  // null without one
 };
 
@@ -27,6 +28,9 @@ bool is_eventual(WorkloadKind workload);
 Value request_for(WorkloadKind workload, const Command& command, std::uint64_t keys,
                   std::int64_t offset);
 
+// Maelstrom's schemas (client.clj) allow a successful reply no member but its type, its ids and its
+// result. Returns what they expect; empty if the reply fits.
+std::string missed_members(const Value& reply, std::string_view result);
 // Returns the form that the reply should have had; empty if it has that form.
 std::string missed_form(WorkloadKind workload, const Call& call);
 // The functions below REQUIRE a reply of the right form.

@@ -36,6 +36,9 @@ WORKLOADS = {
     "txn-rw-register": ("workload", "isolation", "strict-serializable"),
 }
 
+KEEP_OWN_MEMBERS = """for key in reply.keys() - {'type', 'code', 'in_reply_to', *result}:
+    del reply[key]"""
+
 # Nodes for unique-ids in other languages. Each sleeps a second, and answers [random number, time].
 IN_C = r"""#include <stdio.h>
 #include <stdlib.h>
@@ -140,7 +143,7 @@ reply["id"] = [os.urandom(8).hex() + open("/dev/urandom", "rb").read(8).hex(), t
 
     def test_the_scenario_of_new_runs(self):
         self.ballast("new", "scenario", "maelstrom", "s.json", "--workload", "kafka",
-                     "--program", node("kafka", "lin-kv", 'reply["x"] = "\\""'))
+                     "--program", node("kafka", "lin-kv", 'x = "\\""'))
         self.assertIn("3 maelstrom-kafka", self.play(0))
 
     def test_mistakes_in_the_scenario(self):
@@ -162,7 +165,8 @@ class Sweeps(Case):
                 ("echo", "reply['echo'] = 7", "workload", "wrong_echo", " 7", '"text 1"'),
                 ("echo", "del reply['echo']", *malformed, '"echo"'),
                 ("echo", "reply['type'] = 'ok'", *malformed, "echo_ok"),
-                ("echo", "reply['in_reply_to'] = -1", *malformed, '"in_reply_to"'),
+                ("echo", "reply['text'] = 1", *malformed, '"text"'),
+                ("echo", "reply['msg_id'] = None", *malformed, '"msg_id"'),
                 ("echo", "print('got here')", "assertion", "stray_output", "got here"),
                 ("echo", "send('n1', {})", "assertion", "unknown_destination", '"n1"', "n0"),
                 ("echo", "1 / 0", "assertion", "program_ended", "ZeroDivisionError"),
@@ -190,8 +194,22 @@ class Sweeps(Case):
                 ("txn-list-append", "if body['msg_id'] < 9: reply.update(type='error', code=30)",
                  "workload", "isolation", "G1a")]:
             with self.subTest(change):
-                self.write(kind, node(kind, "memory", change))
+                # A reply has only the members of its type, so a change adds none of another.
+                tidy = "" if kind == "echo" else KEEP_OWN_MEMBERS
+                self.write(kind, node(kind, "memory", change, tidy))
                 self.violates(*violation)
+
+    def test_a_client_skips_a_message_that_answers_none_of_its_requests(self):
+        self.write("echo", node("echo", "memory", "send(client, {'type': 'progress'})"))
+        self.play(0)
+
+    def test_trees_have_the_given_number_of_children(self):
+        for children in 2, 3, 4:
+            self.write("broadcast", node("broadcast", "lin-kv"), 6,
+                       {"topology": f"tree{children}"}, duration="200ms")
+            self.play(0)
+            neighbours = json.dumps([f"n{child + 1}" for child in range(children)])
+            self.assertIn(f'"n0": {neighbours}', (self.folder / "out/program.log").read_text())
 
     def test_an_indefinite_error_may_take_effect(self):
         change = "if (n := body['msg_id']) < 9: reply.update(type='error', code=n % 2 * 13 or None)"
@@ -232,7 +250,8 @@ for m in map(json.loads, sys.stdin):
     if body["type"] != "init": first = neighbours[0]
     if body["type"] == "gossip": continue
     if body["type"] == "read": say(first, type="gossip")
-    say(m["src"], type=body["type"] + "_ok", in_reply_to=body["msg_id"], messages=[])"""
+    result = {"messages": []} if body["type"] == "read" else {}
+    say(m["src"], type=body["type"] + "_ok", in_reply_to=body["msg_id"], **result)"""
         self.write("broadcast", python("-c", slow_start), 2,
                    workload={"clients": 2, "arrivals": {"poisson": "100/s"},
                              "operations": {"read": 1}},
