@@ -125,6 +125,8 @@ ExitCode write_server_scenario(const ServerStarter& server, const Arguments& arg
     add_python_module(starter, "ballast.py", path.parent_path());
     add_python_module(starter, "servers/ballast_client.py", path.parent_path());
   }
+  if (server.name == "etcd" || server.name == "nats")
+    add_python_module(starter, "servers/reader_position.py", path.parent_path());
   Problems none;
   Reader r(none, "scenario");
   Value scenario = *parse_json(starter.files.front().text, starter.name, none);

@@ -54,17 +54,17 @@ class HttpEndpoint final : public ProcessWrapper {
   // Begins the connection's next request, or closes it. The ticket of a request is its connection.
   void go_on(Peer& peer, StepContext& context) {
     if (peer.awaits_answer) return;
-    const auto message = peer.keeps_alive ? take_http(peer.end.unread, false) : std::nullopt;
-    if (!message) {
-      if (peer.keeps_alive && !peer.has_shut_down) return;
+    const auto message = peer.keeps_alive ? take_http_request(peer.end.unread) : std::nullopt;
+    if (!message || !message->error.empty()) {
+      if (!message && peer.keeps_alive && !peer.has_shut_down) return;
       peer.end.send(context, SegmentKind::Close);
       peers_.erase(ConnectionId(peer.end.id));
       return;
     }
     peer.awaits_answer = true;
-    peer.keeps_alive = message->keeps_alive();
+    peer.keeps_alive = message->keeps_alive;
     Request request{{}, {Operation::work}};
-    std::istringstream job{std::string(message->header(job_header))};
+    std::istringstream job{message->job};
     if (!(job >> request.id.client.value >> request.id.session >> request.id.sequence >>
           request.command.key >> request.command.work)) {
       request = {{peer.end.peer}, {Operation::read}};

@@ -11,11 +11,19 @@ namespace {
 
 // No revision is negative, so etcd's inner transaction applies only if the key is expected to be
 // missing. A replica of Redis refuses GETEX, so a read never returns its stale copy.
+//
+// The answers in "failed" are certain, because they come before the work or in its place:
+//   etcd, server/etcdserver/server.go: mayAddMember, mayRemoveMember, mayPromoteMember and
+//     isLearnerReady refuse before they propose; api/membership/cluster.go refuses the entry in
+//     ValidateConfigurationChange; api/v3rpc refuses a transfer, and any call to a learner.
+//   Redis, server.c: processCommand rejects the command.
+// "Can only promote a learner member" alone is not certain. A follower that has lost the leader's
+// answer forwards the promotion again, and then gets this one.
 constexpr std::string_view presets[] = {
     R"j({"port": 2379, "base64": true,
       "failed": "etcdserver: (unhealthy cluster|re-configuration failed|member not found|)j"
-    R"j(Peer URLs already|can only promote|too many learner|not leader|bad leader transferee|)j"
-    R"j(rpc not supported for learner)",
+    R"j(Peer URLs already|can only promote a learner member which is in sync|)j"
+    R"j(too many learner|not leader|bad leader transferee|rpc not supported for learner)",
       "commands": {
       "list_members": {"send": "POST /v3/cluster/member/list", "body": "{}",
         "value": "\"ID\": ?\"(?P<id>\\d+)\"[^{}]*?\"peerURLs\": ?\\[\"\\w+://(?P<node>[^:\"]+)"},
@@ -410,7 +418,8 @@ Launch client_launch(const Launch& server, const ClientSpec& client) {
           .environment = server.environment,
           .variables = variables,
           .threads = true,
-          .client_of = server.server};
+          .client_of = server.server,
+          .search_path = server.search_path};
 }
 
 bool is_known_server(std::string_view name) {

@@ -1,5 +1,7 @@
 #include "sim/extensions/programs/servers/wire.h"
 
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
 #include <charconv>
 
 #include "sim/base/text.h"
@@ -11,9 +13,9 @@ constexpr std::string_view base64_digits =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 // 0 unless the text begins with a digit.
-std::uint32_t leading_number(std::string_view text, int base = 10) {
+std::uint32_t leading_number(std::string_view text) {
   std::uint32_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number, base);
+  std::from_chars(text.data(), text.data() + text.size(), number);
   return number;
 }
 
@@ -27,12 +29,80 @@ struct Cursor {
     if (!is_complete) return {};
     return std::exchange(rest, rest.substr(size)).substr(0, size);
   }
-  std::string_view until(std::string_view end = "\r\n") {
+  std::string_view line() {
+    constexpr std::string_view end = "\r\n";
     const std::string_view part = take(rest.find(end));
     take(end.size());
     return part;
   }
 };
+
+// Reads one value of RESP, with all values inside it. Returns false for pushed data and attributes,
+// which are no part of the reply.
+bool read_resp(Cursor& cursor, RespReply& reply, int depth) {
+  constexpr int max_depth = 64;
+  const std::string_view line = cursor.line();
+  const char type = line.empty() ? '\0' : line.front();
+  const std::string_view rest = line.substr(line.empty() ? 0 : 1);
+  const auto add = [&](std::string_view text) {
+    reply.text.append(reply.text.empty() || text.empty() ? "" : " ").append(text);
+  };
+  const auto blob = [&] {
+    const std::string_view text = cursor.take(leading_number(rest));
+    cursor.line();
+    return text;
+  };
+  if (std::string_view("*~%>|").contains(type) && depth < max_depth) {
+    const bool is_aside = type == '>' || type == '|';
+    RespReply aside;
+    std::uint64_t left = std::uint64_t{leading_number(rest)} * (type == '%' || type == '|' ? 2 : 1);
+    while (left > 0 && cursor.is_complete)
+      left -= read_resp(cursor, is_aside ? aside : reply, depth + 1);
+    return !is_aside;
+  }
+  if (std::string_view("+:,(").contains(type)) {
+    add(rest);
+  } else if (type == '#') {
+    add(rest == "t" ? "1" : "0");
+  } else if (type == '$' && rest != "-1") {
+    add(blob());
+  } else if (type == '=') {
+    std::string_view text = blob();
+    take_until(text, ':');  // A verbatim string begins with its format.
+    add(text);
+  } else if (type != '$' && type != '_') {
+    add(type == '!' ? "-" + std::string(blob()) : std::string(line));
+    reply.is_error = true;
+  }
+  return true;
+}
+
+template <bool IsRequest>
+std::optional<HttpMessage> take_http(std::string& bytes, bool has_ended, bool lacks_body) {
+  namespace http = boost::beast::http;
+  http::parser<IsRequest, http::string_body> parser;
+  parser.header_limit(1 << 20);
+  parser.body_limit(std::uint64_t{1} << 30);
+  parser.skip(lacks_body);
+  boost::beast::error_code error;
+  std::string_view rest = bytes;
+  while (!error && !rest.empty() && !parser.is_done())
+    rest.remove_prefix(parser.put(boost::asio::buffer(rest.data(), rest.size()), error));
+  if (!error && has_ended && parser.is_header_done() && parser.need_eof() && !parser.is_done())
+    parser.put_eof(error);
+  HttpMessage message;
+  if (error && error != http::error::need_more) {
+    message.error = error.message() + " in " + std::exchange(bytes, {});
+    return message;
+  }
+  if (!parser.is_done()) return std::nullopt;
+  if constexpr (!IsRequest) message.status = parser.get().result_int();
+  message.keeps_alive = parser.keep_alive();
+  message.job = std::string(parser.get()[std::string(job_header)]);
+  message.body = std::move(parser.get().body());
+  bytes.erase(0, bytes.size() - rest.size());
+  return message;
+}
 
 }  // namespace
 
@@ -49,65 +119,24 @@ void WireEnd::receive(StepContext& context, std::string_view bytes) {
     send(context, SegmentKind::Window);
 }
 
-std::string_view HttpMessage::header(std::string_view name) const {
-  Cursor cursor{head};
-  cursor.until("\r\n" + std::string(name) + ':');
-  cursor.take(cursor.rest.find_first_not_of(' '));
-  return cursor.until();
+std::optional<HttpMessage> take_http_request(std::string& bytes) {
+  return take_http<true>(bytes, false, false);
 }
 
-bool HttpMessage::keeps_alive() const {
-  const bool is_old = Cursor{head}.until().find("http/1.0") != std::string::npos;
-  return is_old ? header("connection") == "keep-alive" : header("connection") != "close";
-}
-
-std::optional<HttpMessage> take_http(std::string& bytes, bool has_ended) {
-  Cursor cursor{bytes};
-  HttpMessage message;
-  do {
-    message.head = lower(cursor.until("\r\n\r\n")) + "\r\n";
-    message.status = message.head.starts_with("http/")
-                         ? leading_number(message.head.substr(message.head.find(' ') + 1))
-                         : 0;
-  } while (message.status / 100 == 1);
-  const std::string_view length = message.header("content-length");
-  if (message.header("transfer-encoding").ends_with("chunked")) {
-    while (const std::uint32_t size = leading_number(cursor.until(), 16)) {
-      message.body += cursor.take(size);
-      cursor.until();  // Each chunk ends with a line break.
-    }
-    while (!cursor.until().empty()) continue;  // trailers
-  } else if (message.status != 204 && message.status != 304) {
-    const bool lasts_to_end = length.empty() && message.status != 0;
-    if (lasts_to_end && !has_ended) return std::nullopt;
-    message.body = cursor.take(lasts_to_end ? cursor.rest.size() : leading_number(length));
+std::optional<HttpMessage> take_http_response(std::string& bytes, bool has_ended, bool is_to_head) {
+  for (;;) {
+    std::optional<HttpMessage> message = take_http<false>(bytes, has_ended, is_to_head);
+    if (!message || message->status / 100 != 1) return message;
   }
-  if (!cursor.is_complete) return std::nullopt;
-  bytes.erase(0, bytes.size() - cursor.rest.size());
-  return message;
 }
 
 std::optional<RespReply> take_resp(std::string& bytes) {
   Cursor cursor{bytes};
-  std::vector<std::string> parts;
-  bool is_error = false;
-  for (std::uint64_t left = 1; left > 0 && cursor.is_complete; --left) {
-    const std::string_view line = cursor.until();
-    if (line.starts_with('*')) {
-      left += leading_number(line.substr(1));
-    } else if (line.starts_with('+') || line.starts_with(':')) {
-      parts.emplace_back(line.substr(1));
-    } else if (!line.starts_with('$')) {
-      parts.emplace_back(line);
-      is_error = true;
-    } else if (line != "$-1") {
-      parts.emplace_back(cursor.take(leading_number(line.substr(1))));
-      cursor.until();
-    }
-  }
+  RespReply reply;
+  while (!read_resp(cursor, reply, 0)) continue;
   if (!cursor.is_complete) return std::nullopt;
   bytes.erase(0, bytes.size() - cursor.rest.size());
-  return RespReply{joined(parts, " "), is_error};
+  return reply;
 }
 
 std::string resp_command(const std::vector<std::string>& words) {

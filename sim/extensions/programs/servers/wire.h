@@ -1,4 +1,4 @@
-// The framing of HTTP/1.1 (RFC 9112) and RESP, for the built-in clients and endpoints.
+// The framing of HTTP/1.1 (RFC 9112), RESP2 and RESP3, for the built-in clients and endpoints.
 #pragma once
 
 #include <optional>
@@ -22,19 +22,19 @@ struct WireEnd {
 };
 
 struct HttpMessage {
-  std::string head;  // in lower case
   std::string body;
-  std::uint64_t status = 0;  // 0 for a request
-  // Takes a name in lower case. Empty if there is no such header.
-  std::string_view header(std::string_view name) const;
-  bool keeps_alive() const;
+  unsigned status = 0;  // 0 for a request
+  bool keeps_alive = false;
+  std::string job;    // the value of job_header
+  std::string error;  // If this is set, the bytes are no HTTP, and the other members mean nothing.
 };
 
-// Both remove the first message from the bytes; nothing while it is incomplete. `has_ended` tells
-// that no more bytes will come.
-std::optional<HttpMessage> take_http(std::string& bytes, bool has_ended);
-// An error keeps its minus sign, null is empty, and the elements of a list have spaces between
-// them.
+// These three remove the first message from the bytes; nothing while it is incomplete. `has_ended`
+// tells that no more bytes will come. Interim responses and pushed data are passed over.
+std::optional<HttpMessage> take_http_request(std::string& bytes);
+std::optional<HttpMessage> take_http_response(std::string& bytes, bool has_ended, bool is_to_head);
+// An error keeps its minus sign, null is empty, a boolean is 1 or 0, and the elements of a list, a
+// set or a map have spaces between them.
 struct RespReply {
   std::string text;
   bool is_error = false;

@@ -335,7 +335,8 @@ class WireClient final : public DivertedClient {
     std::string head = filled(operation_of(connection).send, command) + " HTTP/1.1\r\n";
     for (const std::string& line : spec_.headers) head += filled(line, command) + "\r\n";
     if (lower(head).find("\nhost:") == std::string::npos)
-      head += "host: " + to_text(end.peer) + "\r\n";
+      head += formatted("host: {}{}\r\n", end.peer,
+                        spec_.port == 80 ? "" : formatted(":{}", spec_.port));
     if (command.operation == Operation::work) {
       head.append(job_header) += ':';
       for (const std::uint64_t each : {std::uint64_t{id.client.value}, std::uint64_t{id.session},
@@ -371,11 +372,18 @@ class WireClient final : public DivertedClient {
 
   std::optional<Reply> take_reply(Connection& connection, SegmentKind last) const {
     if (spec_.protocol == WireProtocol::http) {
-      const auto message = take_http(connection.end.unread,
-                                     last == SegmentKind::Shutdown || last == SegmentKind::Close);
+      const auto message = take_http_response(
+          connection.end.unread, last == SegmentKind::Shutdown || last == SegmentKind::Close,
+          operation_of(connection).send.starts_with("HEAD "));
       if (!message) return std::nullopt;
+      if (!message->error.empty()) return Reply{"no HTTP: " + message->error, true, false};
+      // RFC 9110, 15.3.3: after a 202, the work may happen later or never. RFC 4918, 11.1: a 207
+      // may hold failures.
+      const Operation operation = connection.end.header.request.command.operation;
+      const bool is_open = (message->status == 202 || message->status == 207) &&
+                           operation != Operation::read && operation != Operation::work;
       return Reply{std::to_string(message->status) + ' ' + message->body,
-                   message->status / 100 != 2, message->keeps_alive()};
+                   message->status / 100 != 2 || is_open, message->keeps_alive};
     }
     for (; const auto reply = take_resp(connection.end.unread); --connection.replies_to_skip) {
       if (connection.replies_to_skip == 0) return Reply{reply->text, reply->is_error};

@@ -4,16 +4,18 @@
 
 Each watch is short, and the next one goes on at another member, because a watch that must catch up
 takes other paths than one that is up to date. Each revision of this workload has one event.
-The watcher keeps its position in memory, so no fault may crash it."""
+The watcher saves its position before it reports an event, so a crash repeats none."""
 import json
 import random
 import socket
 import sys
 import time
 
+import reader_position
+
 KEPT_REVISIONS, MEMBERS = int(sys.argv[1]), sys.argv[2:]
 ALL_KEYS = {"key": "AA==", "range_end": "AA=="}
-wanted = 2  # An empty store has the revision 1.
+wanted = reader_position.load({"revision": 2})["revision"]  # An empty store has the revision 1.
 
 
 def post(path, body, seconds):
@@ -37,7 +39,9 @@ def watch():
             result = message.get("result", {})
             if int(result.get("compact_revision", 0)) > wanted:
                 print(f"missed revision {wanted}, which nobody has compacted")
-            for event in result.get("events", []):
+            if events := result.get("events", []):
+                reader_position.save({"revision": int(events[-1]["kv"]["mod_revision"]) + 1})
+            for event in events:
                 revision = int(event["kv"]["mod_revision"])
                 if revision > wanted:
                     print(f"missed revision {wanted}; the watch went on with {revision}")

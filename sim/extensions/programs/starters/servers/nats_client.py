@@ -12,11 +12,18 @@ SERVERS = sys.argv[1:]
 MAX_VALUE_SIZE = 4096
 
 
+def has_messages(key):
+    """NO_MESSAGE alone is not certain: jsMsgGetRequest, in NATS's server/jetstream_api.go, answers
+    any error of its store so."""
+    answer = nats_api.ask(SERVERS, "$JS.API.STREAM.INFO.keys", {"subjects_filter": f"k.{key}"})
+    return bool(answer["state"].get("subjects"))
+
+
 def read(key):
     try:
         answer = nats_api.ask(SERVERS, "$JS.API.STREAM.MSG.GET.keys", {"last_by_subj": f"k.{key}"})
     except nats_api.Refused as error:
-        if error.errno == nats_api.NO_MESSAGE:
+        if error.errno == nats_api.NO_MESSAGE and not has_messages(key):
             return 0
         raise
     data = base64.b64decode(answer["message"].get("data", ""))

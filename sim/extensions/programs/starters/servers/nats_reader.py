@@ -3,22 +3,26 @@
     nats_reader.py MAX_BYTES SERVER...
 
 Each consumer lives only for a few records, and the next one begins where it has ended. A record
-whose append got no answer may be missing, but no other. The reader keeps its position in memory, so
-no fault may crash it."""
+whose append got no answer may be missing, but no other. The reader saves its position before it
+reports a record, so a crash repeats none."""
 import itertools
 import random
 import sys
 import time
 
 import nats_api
+import reader_position
 
 MAX_BYTES, SERVERS = int(sys.argv[1]), sys.argv[2:]
 # In version 2.15.1, a value that max_msgs_per_subject has removed can return after a purge and a
 # kill. Remove that limit to look past this bug, to a rarer one of the same kind.
 STREAMS = {"keys": {"subjects": ["k.*"], "max_msgs_per_subject": 2}, "log": {"subjects": ["log"]}}
-numbers = itertools.count(1)
+saved = reader_position.load({"position": 1, "starts": 0})
+numbers = itertools.count(saved["starts"] * 1_000_000 + 1)
+saved["starts"] += 1
+reader_position.save(saved)
 unread = {}  # This maps the position of each acknowledged record in the stream to its number.
-position = 1  # The next consumer begins here.
+position = saved["position"]  # The next consumer begins here.
 
 
 def create_streams():
@@ -56,8 +60,9 @@ def read():
             first, number = min(unread), int(body.split()[0])
             if first < place or (first == place and unread.pop(place) != number):
                 print(f"missed record at position {first}, and got {number} at {place}")
+            position = saved["position"] = place + 1
+            reader_position.save(saved)
             print(f"read record {number}")
-            position = place + 1
 
 
 has_streams = False
