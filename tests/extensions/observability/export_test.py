@@ -41,12 +41,17 @@ class Case(simulator.Case):
         shown = json.loads(self.ballast("export", "--to", to, "s.json", *JSON, *words).stdout)
         return (self.folder / shown["file"]).read_text()
 
+    def batches(self, to, *words):
+        shown = json.loads(self.ballast("export", "--to", to, "s.json", *JSON, *words).stdout)
+        return [json.loads((self.folder / path).read_text())
+                for path in shown.get("batches", [shown["file"]])]
+
     def spans(self, *words):
         return {s["spanId"]: Span(s["traceId"], s.get("parentSpanId"), s["kind"], s["name"],
                                   attributes(host["resource"])["host.name"],
                                   int(s["startTimeUnixNano"]) - EPOCH,
                                   int(s["endTimeUnixNano"]) - EPOCH, attributes(s), s.get("status"))
-                for host in json.loads(self.export("otlp", *words))["resourceSpans"]
+                for batch in self.batches("otlp", *words) for host in batch["resourceSpans"]
                 for s in host["scopeSpans"][0]["spans"]}
 
     def path(self, *words):
@@ -94,7 +99,7 @@ class Spans(Case):
 
     def test_a_server_joins_its_client_with_the_id_of_the_parent(self):  # Zipkin 1745
         self.given(**STORM)
-        spans = json.loads(self.export("zipkin"))
+        spans = [span for batch in self.batches("zipkin") for span in batch]
         owners = {s["id"]: s for s in spans if not s.get("shared")}
         servers = [s for s in spans if s.get("kind") == "SERVER"]
         self.assertTrue(servers)
@@ -148,6 +153,26 @@ class Spans(Case):
         self.assertFalse({"Done", "Response"} & {s.name for s in spans.values()})
         self.assertEqual([part["what"] for part in self.path()["path"]],
                          ["Request", "Request", "timer done", "Response", "Response"])
+
+    def test_each_attempt_lasts_as_long_as_the_server_works_on_it(self):
+        call = {"to": "back", "retries": 2, "per_try_timeout": "250ms", "timeout": "2s"}
+        for workers, lengths in (3, [600, 600, 600]), (1, [600, 950, 1300]):
+            self.given(duration="3s", workload={"script": [{"at": "1ms", "work": 1}]}, nodes={
+                "front": {"algorithm": "endpoint", "config": {"service": "1ms", "calls": [call]}},
+                "back": {"algorithm": "endpoint",
+                         "config": {"service": "600ms", "concurrency": workers}}})
+            served = [s for s in self.spans().values() if (s.node, s.kind) == ("n2", SERVER)]
+            for span, length in zip(served, lengths, strict=True):
+                self.assertAlmostEqual((span.end - span.start) / MS, length, delta=60)
+
+    def test_many_spans_come_in_batches_that_replace_the_earlier_ones(self):
+        self.given(duration="4s")
+        for words, many in ("", True), ("--request 0", False):
+            shown = self.command_json(f"export --to zipkin s.json --out z.json {words}", 0)
+            batches = [json.loads(path.read_text()) for path in self.folder.glob("z*.json")]
+            self.assertEqual(len(batches) > 1, many)
+            self.assertEqual(sum(map(len, batches)), shown["spans"])
+            self.assertLessEqual(max(map(len, batches)), 1000)
 
     def test_mistakes_are_explained(self):
         self.given()

@@ -184,18 +184,19 @@ class Collector(Case):
 
     def accepts_every_span(self, to, port, path):
         shown = json.loads(self.command(f"export --to {to} storm.json --out spans.json --json", 0))
-        self.assertIn(f"curl localhost:{port}{path} ", shown["load"])
         ours = shown["spans"]
         self.assertGreater(ours, 100)
         body = (self.folder / "spans.json").read_bytes()
         # The broken file is still JSON, but one id is not hexadecimal.
         broken = re.sub(rb'("traceId": ?").', rb"\1x", body, count=1)
         self.assertEqual(ask(port, path, broken)[0], 400)
-        status, text = ask(port, path, body)
-        self.assertIn(status, (200, 202), text)
+        subprocess.run(shown["load"], shell=True, check=True, cwd=self.folder)
         theirs = re.findall(r"^otelcol_receiver_accepted_spans\S* (\d+)$",
                             ask(self.METRICS, "/metrics")[1], re.M)
         self.assertEqual(sum(map(int, theirs)), ours)
+        (self.folder / "spans.json").write_bytes(broken)
+        refused = subprocess.run(shown["load"], shell=True, check=False, cwd=self.folder)
+        self.assertNotEqual(refused.returncode, 0)
 
     def test_zipkin(self):
         self.accepts_every_span("zipkin", self.ZIPKIN, "/api/v2/spans")

@@ -1,5 +1,7 @@
 // `ballast export`: writes a run in the format of another tool. A format is a row of `exporters`.
 #include <algorithm>
+#include <filesystem>
+#include <ranges>
 #include <sstream>
 #include <utility>
 
@@ -13,6 +15,7 @@
 #include "sim/extensions/observability/tracing/formats.h"
 #include "sim/output/files/output.h"
 #include "sim/output/record/recording.h"
+#include "sim/scenario/read_file.h"
 
 namespace ballast {
 namespace {
@@ -22,7 +25,12 @@ struct Exported {
   std::uint64_t count = 0;
   std::uint64_t left_out = 0;  // because of --limit
   std::vector<Note> notes = {};
+  std::vector<std::string> further_batches = {};  // Each is a file like `text`.
 };
+
+// Jaeger drops spans in silence beyond the 2,000 that its queue holds by default. So many spans
+// also stay far below the 20 MiB that the OpenTelemetry Collector takes at once.
+constexpr std::size_t spans_per_batch = 1'000;
 
 tracing::TracedRun trace_or_read(Rerun& rerun) {
   tracing::Tracer tracer(rerun.from(), rerun.until());
@@ -49,9 +57,14 @@ Exported export_spans(Rerun& rerun, const Arguments& arguments) {
     if (limit && (root.request == tracing::none || root.truth.duration() <= *limit)) continue;
     chosen.selected.push_back(i);
   }
-  if (chosen.selected.empty()) return {.text = {}, .notes = notes_on_tracing(traced)};
-  return {
-      .text = format(chosen), .count = chosen.selected.size(), .notes = notes_on_tracing(traced)};
+  const std::vector<std::size_t> all = std::move(chosen.selected);
+  Exported exported{.text = {}, .count = all.size(), .notes = notes_on_tracing(traced)};
+  for (const auto batch : all | std::views::chunk(spans_per_batch)) {
+    chosen.selected.assign(batch.begin(), batch.end());
+    (exported.text.empty() ? exported.text : exported.further_batches.emplace_back()) =
+        format(chosen);
+  }
+  return exported;
 }
 
 Exported export_metrics(Rerun& rerun, const Arguments&) {
@@ -112,16 +125,17 @@ struct ExportFormat {
   std::string_view file;    // the default name
   std::string_view prefix;  // see OutputFile::begins
   std::string_view unit;    // of Exported::count
-  std::string_view load;    // followed by the path, a command that hands the file to its consumer
+  // Followed by the path, this command hands the file to its consumer. For spans it is an address.
+  std::string_view load;
   Exported (*make)(Rerun&, const Arguments&);
   std::string_view viewer = {};  // where to open the file, if no command loads it
 };
 
 constexpr std::array exporters{
     ExportFormat{"zipkin", "zipkin.json", tracing::zipkin_prefix, "span",
-                 "curl localhost:9411/api/v2/spans --json @", export_spans<tracing::to_zipkin>},
-    ExportFormat{"otlp", "otlp.json", tracing::otlp_prefix, "span",
-                 "curl localhost:4318/v1/traces --json @", export_spans<tracing::to_otlp>},
+                 "localhost:9411/api/v2/spans", export_spans<tracing::to_zipkin>},
+    ExportFormat{"otlp", "otlp.json", tracing::otlp_prefix, "span", "localhost:4318/v1/traces",
+                 export_spans<tracing::to_otlp>},
     ExportFormat{"openmetrics", "metrics.om", OpenMetrics::prefix, "sample",
                  "promtool tsdb create-blocks-from openmetrics ", export_metrics},
     ExportFormat{"perfetto", "trace.pftrace", perfetto_prefix, "record", "", export_records,
@@ -135,6 +149,36 @@ constexpr auto exporter_names = [] {
   for (std::size_t i = 0; i < names.size(); ++i) names[i] = exporters[i].name;
   return names;
 }();
+
+// The second batch of spans.json is spans.2.json.
+std::string path_of_batch(const std::filesystem::path& first, std::string_view number) {
+  return std::filesystem::path(first).replace_extension(
+      formatted("{}{}", number, first.extension().string()));
+}
+
+// An earlier export under this name may have had more batches, which must not pass for the new
+// ones.
+void remove_later_batches(const OutputFile& first, std::size_t count) {
+  for (;;) {
+    const std::string path = path_of_batch(first.path, std::to_string(++count));
+    if (std::error_code error;
+        !read_file(path).text.starts_with(first.begins) || !std::filesystem::remove(path, error))
+      return;
+  }
+}
+
+// The command fails at the first batch that is refused. Its pauses let Jaeger's queue drain.
+std::string command_to_post(std::string_view address, const std::string& path,
+                            std::size_t batches) {
+  const std::string curl =
+      formatted("curl -fsS {} -H 'Content-Type: application/json' --data-binary @", address);
+  if (batches == 1) return curl + shell_quoted(path);
+  const std::filesystem::path first(path);
+  return formatted(R"((for n in '' $(seq -f .%g 2 {}); do {}{}"$n"{} && sleep 0.2 || exit; done))",
+                   batches, curl,
+                   shell_quoted(std::filesystem::path(first).replace_extension().string()),
+                   first.has_extension() ? shell_quoted(first.extension().string()) : "");
+}
 
 ExitCode execute_export(const Arguments& arguments) {
   const ExportFormat& to = exporters[parse_choice("--to", arguments.text("--to"), exporter_names)];
@@ -159,10 +203,16 @@ ExitCode execute_export(const Arguments& arguments) {
         ExitCode::inconclusive);
   }
   files[0].text = std::move(exported.text);
+  for (std::string& batch : exported.further_batches) {
+    files.push_back({path_of_batch(path, std::to_string(files.size() + 1)), std::move(batch),
+                     std::string(to.prefix), /*named_by_user=*/false});
+  }
   write_files(files, arguments.all("RUN"));
+  if (to.unit == "span") remove_later_batches(files[0], files.size());
   const bool loads = to.viewer.empty();
-  const std::string next =
-      loads ? std::string(to.load) + shell_quoted(path) : std::string(to.viewer);
+  const std::string next = to.unit == "span" ? command_to_post(to.load, path, files.size())
+                           : loads           ? std::string(to.load) + shell_quoted(path)
+                                             : std::string(to.viewer);
   const std::string verb = loads ? "load" : "open";
   Result result{
       .title = rerun.given().outline().name,
@@ -174,6 +224,13 @@ ExitCode execute_export(const Arguments& arguments) {
                {"file", path},
                {std::string(to.unit) + "s", exported.count},
                {verb, next}}};
+  if (files.size() > 1) {
+    std::vector<std::string> paths;
+    for (const OutputFile& each : files) paths.push_back(each.path);
+    result.data.emplace_back("batches", json_cell(to_json(paths)));
+    result.headline += formatted(" and {}, up to {}", counted(files.size() - 1, "further file"),
+                                 visible(paths.back()));
+  }
   if (exported.left_out > 0) {
     result.data.emplace_back("left_out", exported.left_out);
     result.headline +=

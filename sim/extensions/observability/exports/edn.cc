@@ -1,4 +1,5 @@
 // A history as Jepsen stores it in history.edn: one map on each line.
+#include "sim/base/text.h"
 #include "sim/extensions/observability/exports/formats.h"
 #include "sim/output/files/output.h"
 #include "sim/scenario/json.h"
@@ -26,6 +27,12 @@ std::string edn_of(const Value& value, bool in_txn) {
   return is_map ? "{" + text + "}" : "[" + text + "]";
 }
 
+bool can_be_keyword(std::string_view name) {
+  return std::ranges::all_of(lower(name), [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_' || c == '.' || c == '-';
+  });
+}
+
 std::string edn_members(const Value& operation) {
   const std::string& f = operation.find("f")->text;
   // Jepsen takes every :ok for a success, so a refused operation must be a :fail.
@@ -36,7 +43,7 @@ std::string edn_members(const Value& operation) {
     text += (text.empty() ? ":" : ", :") + member.key + " ";
     if (member.key == "type" && refused) {
       text += ":fail, :ballast/refused true";
-    } else if (member.key == "type" || member.key == "f") {
+    } else if (member.key == "type" || (member.key == "f" && can_be_keyword(f))) {
       text += ":" + member.text;
     } else {
       text += edn_of(member, f == "txn");

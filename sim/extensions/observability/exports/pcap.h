@@ -16,7 +16,7 @@ class Pcap final : public Recorder {
   // Big-endian, with nanoseconds; version 2.4; an unusual length of snapshots, by which Ballast
   // knows its own file; raw IPv4.
   static constexpr std::string_view prefix{
-      "\xa1\xb2\x3c\x4d\0\2\0\4\0\0\0\0\0\0\0\0\0\0\xba\x11\0\0\0\xe4", 24};
+      "\xa1\xb2\x3c\x4d\0\2\0\4\0\0\0\0\0\0\0\0\0\1\xba\x11\0\0\0\xe4", 24};
 
   Pcap(Time from, Time until) : from_(from), until_(until) {}
   OccurrenceMask wants() const override { return mask_of(OccurrenceKind::received); }

@@ -33,6 +33,12 @@ Outcome DetailsOfWorld::outcome() const {
   return answers[seen_.payload.slot].response.outcome;
 }
 
+std::optional<Duration> DetailsOfWorld::held() const {
+  const Answer* answer = payload_as<Answer>(world_.pools(), seen_.payload);
+  if (answer == nullptr || answer->header.held == Duration::max()) return std::nullopt;
+  return answer->header.held;
+}
+
 MessageRole DetailsOfRecord::role() const {
   if (record_.name == Request::name) return MessageRole::request;
   return record_.name == Answer::name ? MessageRole::answer : MessageRole::other;

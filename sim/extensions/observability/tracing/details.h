@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
+#include "sim/kernel/stream.h"
 #include "sim/kernel/world.h"
 #include "sim/replay/stored_trace.h"
 
@@ -20,6 +22,10 @@ class OccurrenceDetails {
   virtual Value fields() const = 0;
   virtual bool is_proxied() const = 0;  // REQUIRES a request.
   virtual Outcome outcome() const = 0;  // REQUIRES an answer.
+  // Returns how long the server has had the answered copy of the request, if the answer says so.
+  virtual std::optional<Duration> held() const { return std::nullopt; }
+  // Returns null unless the message is a part of a real server's connection.
+  virtual const StreamSegment* segment() const { return nullptr; }
 
   // These concern its node.
   virtual Time local_time() const = 0;
@@ -39,6 +45,10 @@ class DetailsOfWorld final : public OccurrenceDetails {
   Value fields() const override;
   bool is_proxied() const override { return bool(world_.pools().path_of(seen_.payload).proxy); }
   Outcome outcome() const override;
+  std::optional<Duration> held() const override;
+  const StreamSegment* segment() const override {
+    return payload_as<StreamSegment>(world_.pools(), seen_.payload);
+  }
   Time local_time() const override { return world_.local_time(seen_.node); }
   std::int64_t drift_ppb() const override { return world_.machine(seen_.node).clock.drift_ppb(); }
   bool is_paused() const override { return world_.is_paused(seen_.node); }

@@ -34,6 +34,7 @@ void write_tags(JsonWriter& w, const Span& span, Duration shift, decltype(otlp_t
   tag(w, "ballast.true_end_ns", std::to_string(span.truth.end.ns));
   tag(w, "ballast.event", std::to_string(span.truth.event.value));
   if (span.request != none) tag(w, "ballast.request", std::to_string(span.request));
+  if (span.is_opaque) tag(w, "ballast.opaque", "Ballast does not see into a real server");
   if (!span.truth.dropped.empty()) tag(w, "ballast.dropped", span.truth.dropped);
   if (shift != Duration{}) tag(w, "ballast.corrected_by_ns", std::to_string(shift.ns));
 }

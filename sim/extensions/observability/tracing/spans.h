@@ -30,6 +30,7 @@ struct Span {
   Duration duration;           // by the node's monotonic clock, which drifts but never jumps
   bool awaited = false;        // the parent ended with this span's answer
   std::size_t request = none;  // the root of a client request: the number of its invocation, from 0
+  bool is_opaque = false;      // A real server has done the work, in which Ballast sees no steps.
   std::string error;           // empty if the span did not fail
 
   struct Truth {

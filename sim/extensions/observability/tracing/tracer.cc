@@ -187,11 +187,88 @@ Origin Tracer::origin(std::size_t step, std::size_t span) const {
           context.last_step < step ? context.last_step : context.first_step};
 }
 
+// A fact names the request for which a call is made, but not its copy. Copies begin their calls in
+// the order of their arrival, and later calls follow from the answers to earlier ones.
+std::size_t Tracer::calling_copy(const Occurrence& seen, std::size_t step,
+                                 const RequestId& request) {
+  const auto found = copies_.find(key(request, seen.node));
+  if (found == copies_.end()) return find(handlers_, key(request, seen.node));
+  const std::vector<std::size_t>& open = found->second;
+  if (std::ranges::contains(open, run_.steps[step].scope)) return run_.steps[step].scope;
+  const auto fresh =
+      std::ranges::find(open, false, [&](std::size_t each) { return contexts_[each].has_called; });
+  const std::size_t copy = fresh != open.end() ? *fresh : open.front();
+  contexts_[copy].has_called = true;
+  return copy;
+}
+
+// Returns the span of the copy that an answer is for, or none, and strikes it off. See
+// AnswerHeader.
+std::size_t Tracer::answered_copy(const Occurrence& seen, std::size_t step,
+                                  const RequestId& request) {
+  const auto found = copies_.find(key(request, seen.node));
+  if (found == copies_.end()) return none;
+  std::vector<std::size_t>& open = found->second;
+  auto copy = open.begin();
+  if (const std::optional<Duration> held = details_->held()) {
+    answers_each_copy_.insert(seen.node);
+    copy = std::ranges::min_element(open, {}, [&](std::size_t each) {
+      return std::abs((run_.steps[step].at - *held - run_.spans[each].truth.start).ns);
+    });
+  }
+  const std::size_t span = *copy;
+  open.erase(copy);
+  if (open.empty() || !answers_each_copy_.contains(seen.node)) {
+    copies_.erase(found);
+  } else {
+    handlers_[key(request, seen.node)] = open.front();
+  }
+  return span;
+}
+
+// A node that answers each copy has worked on the unanswered ones, or kept them waiting, until now.
+void Tracer::forget_copies(NodeId node, Time at, std::string_view error) {
+  auto each = copies_.lower_bound({node.value});
+  for (; each != copies_.end() && each->first[0] == node.value; each = copies_.erase(each)) {
+    for (const std::size_t span : each->second) {
+      if (answers_each_copy_.contains(node)) close(span, at, error);
+    }
+  }
+}
+
+// A request reaches a real server as bytes, and the answer returns on the same connection. Returns
+// the span for which such bytes are sent, or none for any other part of a connection.
+std::size_t Tracer::scope_of_segment(const Occurrence& seen, const StreamSegment& segment) {
+  if (segment.kind != SegmentKind::Data) return none;
+  if (segment.request.id.client == seen.node)
+    return find(open_requests_, key(segment.request.id, seen.node));
+  // A client's own program does not say for which request it sends.
+  const auto first = open_requests_.lower_bound({seen.node.value});
+  const auto end = open_requests_.lower_bound({seen.node.value + 1});
+  if (first != end) return std::next(first) == end ? first->second : none;
+  return find(connections_, {seen.node.value, seen.peer.value, segment.to.port});
+}
+
+// A step's packets leave before its facts, so the span that they have begun becomes the request's.
+std::size_t Tracer::open_request(const Occurrence& seen, std::size_t step, const Invoked& invoked) {
+  if (!early_packets_ || early_packets_->step != step)
+    return open(seen, name_of(invoked.operation), none, step);
+  const std::size_t root = run_.steps[step].scope;
+  run_.spans[root].name = name_of(invoked.operation);
+  for (const std::size_t call : std::exchange(early_packets_, {})->data) {
+    run_.spans[call].kind = SpanKind::client;
+    contexts_[call].request = invoked.request;
+    contexts_[call].is_request = true;
+    attempts_[key(invoked.request, seen.node)] = call;
+  }
+  return root;
+}
+
 void Tracer::stated(const Occurrence& seen) {
   const std::size_t step = find(steps_, {seen.cause.value});
   if (step == none) return;
   if (const auto* invoked = seen.fact->get_if<Invoked>()) {
-    const std::size_t root = open(seen, name_of(invoked->operation), none, step);
+    const std::size_t root = open_request(seen, step, *invoked);
     run_.spans[root].request = invocations_ - 1;
     RequestId part = contexts_[root].request = invoked->request;
     open_requests_[key(part, seen.node)] = root;
@@ -200,7 +277,7 @@ void Tracer::stated(const Occurrence& seen) {
     }
     if (run_.steps[step].scope == none) run_.steps[step].scope = root;
   } else if (const auto* called = seen.fact->get_if<Called>()) {
-    const std::size_t handler = find(handlers_, key(called->parent, seen.node));
+    const std::size_t handler = calling_copy(seen, step, called->parent);
     if (handler != none) handlers_.try_emplace(key(called->request, seen.node), handler);
   } else if (const auto* ended = seen.fact->get_if<AttemptEnded>()) {
     // An answer has closed the span already, so this only ends an attempt that got none.
@@ -231,7 +308,8 @@ std::size_t Tracer::scope_of(const Occurrence& seen, std::size_t step, RequestId
   for (const RequestId& named : requests) {
     if (named == current) {
       request = current;
-      return own;
+      scope = own;
+      break;
     }
     const std::size_t handler = find(handlers_, key(named, seen.node));
     const bool known = handler != none && contexts_[handler].incarnation == seen.incarnation &&
@@ -239,7 +317,13 @@ std::size_t Tracer::scope_of(const Occurrence& seen, std::size_t step, RequestId
     if (known) scope = handler;
     if (known || scope == none) request = named;
   }
+  if (details_->role() == MessageRole::answer) {
+    if (const std::size_t copy = answered_copy(seen, step, request); copy != none) return copy;
+  }
   if (scope != none) return scope;
+  // The other packets of a real server may or may not serve the request that it has just got.
+  if (own != none && run_.spans[own].is_opaque)
+    return open(seen, run_.steps[step].trigger, none, step);
   if (own == none) own = open(seen, run_.steps[step].trigger, none, step);
   return own;
 }
@@ -263,7 +347,12 @@ void Tracer::sent(const Occurrence& seen) {
   const std::size_t step = find(steps_, {seen.cause.value});
   if (step == none) return;
   RequestId request;
-  const std::size_t scope = scope_of(seen, step, request);
+  const StreamSegment* const segment = details_->segment();
+  const std::size_t of_bytes = segment != nullptr ? scope_of_segment(seen, *segment) : none;
+  const std::size_t scope = of_bytes != none ? of_bytes : scope_of(seen, step, request);
+  const bool is_opaque = of_bytes != none && run_.spans[scope].is_opaque;
+  if (of_bytes != none) request = contexts_[scope].request;
+  if (is_opaque) contexts_[scope].closed = false;  // An answer may have several parts.
   extend(scope, seen.at);
   messages_[{seen.message}] = run_.messages.size();
   TracedMessage& message = run_.messages.emplace_back();
@@ -276,7 +365,9 @@ void Tracer::sent(const Occurrence& seen) {
   message.due.fill(Time::max());
   if (seen.delivery != nullptr)
     std::copy_n(seen.delivery->at.begin(), seen.delivery->arrivals, message.due.begin());
-  message.call = answered_call(seen, scope, request);
+  message.call = is_opaque          ? run_.spans[scope].parent
+                 : of_bytes != none ? none
+                                    : answered_call(seen, scope, request);
   message.is_answer = message.call != none;
   if (message.is_answer) {
     run_.spans[message.call].kind = SpanKind::client;
@@ -284,7 +375,7 @@ void Tracer::sent(const Occurrence& seen) {
     return;
   }
   const std::size_t call = message.call = open(seen, message.name, scope, step);
-  const bool is_request = details_->role() == MessageRole::request;
+  const bool is_request = details_->role() == MessageRole::request || of_bytes != none;
   // A node that forwards a request expects no answer: the response goes to the client.
   const bool waits = is_request && (request.client == seen.node || details_->is_proxied());
   run_.spans[call].kind = waits ? SpanKind::client : SpanKind::producer;
@@ -292,6 +383,10 @@ void Tracer::sent(const Occurrence& seen) {
   contexts_[call].request = request;
   contexts_[call].is_request = is_request;
   if (waits) attempts_[key(request, seen.node)] = call;
+  const bool begins_trace = run_.spans[scope].parent == none && contexts_[scope].first_step == step;
+  if (segment == nullptr || !begins_trace || contexts_[scope].request.client) return;
+  if (!early_packets_ || early_packets_->step != step) early_packets_ = {step, {}};
+  if (segment->kind == SegmentKind::Data) early_packets_->data.push_back(call);
 }
 
 void Tracer::received(const Occurrence& seen) {
@@ -327,6 +422,17 @@ void Tracer::received(const Occurrence& seen) {
   }
   const RequestId request = contexts_[step.scope].request = contexts_[call].request;
   if (!request.client) return;
+  if (const StreamSegment* segment = details_->segment(); segment && contexts_[call].is_request) {
+    run_.spans[step.scope].is_opaque = true;
+    connections_[{seen.node.value, seen.peer.value, segment->from.port}] = step.scope;
+  } else if (contexts_[call].is_request && !duplicate) {
+    copies_[key(request, seen.node)].push_back(step.scope);
+  } else if (const auto open = copies_.find(key(request, seen.node));
+             open != copies_.end() && answers_each_copy_.contains(seen.node) && !duplicate) {
+    // Any other word about a request tells such a node to cancel it.
+    for (const std::size_t span : open->second) close(span, seen.at, "cancelled");
+    copies_.erase(open);
+  }
   // The node goes on working in an earlier span that has not answered yet.
   const std::size_t earlier = find(handlers_, key(request, seen.node));
   if (earlier == none || contexts_[earlier].closed ||
@@ -343,6 +449,7 @@ void Tracer::dropped(const Occurrence& seen) {
 }
 
 void Tracer::crashed(const Occurrence& seen) {
+  forget_copies(seen.node, seen.at, "crashed");
   auto each = open_requests_.lower_bound({seen.node.value});
   while (each != open_requests_.end() && each->first[0] == seen.node.value) {
     close(each->second, seen.at, "crashed");
@@ -351,6 +458,7 @@ void Tracer::crashed(const Occurrence& seen) {
 }
 
 TracedRun Tracer::take() {
+  for (const NodeId node : answers_each_copy_) forget_copies(node, run_.ended, "unfinished");
   for (const auto& request : open_requests_) close(request.second, run_.ended, "unfinished");
   for (std::size_t i = 0; i < run_.spans.size(); ++i) {
     Span& span = run_.spans[i];

@@ -4,6 +4,8 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -87,7 +89,13 @@ class Tracer final : public Recorder {
     std::size_t last_step = none;
     bool closed = false;
     bool is_request = false;  // a call that only a Response can answer
+    bool has_called = false;  // The server has made a call for this copy of the request.
     bool delivered = false;   // a call that has reached its peer
+  };
+  // The last step that has begun a trace with packets, and the spans of those that carry bytes.
+  struct EarlyPackets {
+    std::size_t step;
+    std::vector<std::size_t> data;
   };
   struct Pause {
     Time from;
@@ -109,6 +117,11 @@ class Tracer final : public Recorder {
   std::size_t scope_of(const Occurrence& seen, std::size_t step, RequestId& request);
   std::size_t answered_call(const Occurrence& seen, std::size_t scope,
                             const RequestId& request) const;
+  std::size_t calling_copy(const Occurrence& seen, std::size_t step, const RequestId& request);
+  std::size_t answered_copy(const Occurrence& seen, std::size_t step, const RequestId& request);
+  void forget_copies(NodeId node, Time at, std::string_view error);
+  std::size_t scope_of_segment(const Occurrence& seen, const StreamSegment& segment);
+  std::size_t open_request(const Occurrence& seen, std::size_t step, const Invoked& invoked);
   void stated(const Occurrence& seen);
   void sent(const Occurrence& seen);
   void received(const Occurrence& seen);
@@ -129,6 +142,11 @@ class Tracer final : public Recorder {
   Index steps_;                                      // by event
   Index messages_;                                   // by message number
   Index handlers_;                                   // the span in which a node works on a request
+  // A node has these spans open for a request, one for each copy that it has got, oldest first.
+  std::map<Key, std::vector<std::size_t>> copies_;
+  std::set<NodeId> answers_each_copy_;  // Others may answer several copies at once.
+  Index connections_;  // the span of the request that a real server has last got on each
+  std::optional<EarlyPackets> early_packets_;
   Index attempts_;       // the latest call with which a node sent a request
   Index open_requests_;  // their roots
 };
