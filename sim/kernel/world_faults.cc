@@ -183,6 +183,9 @@ void World::jump_clock(NodeId id, Duration step) {
       begin_event(OccurrenceKind::clock_set, id, static_cast<std::uint64_t>(step.ns));
   at(id).clock.jump(now(), step);
   ++counters_.node_faults.clocks_set;
+  // A thread may sleep until a time of the wall clock, so a process with threads must look again.
+  if (const auto timer = at(id).process->stall_thread(at(id).conditions.thread_stall()))
+    timers_.expire_now(id, *timer, scheduler_);
   if (!watched(OccurrenceKind::clock_set)) return;
   Occurrence seen = occurrence(OccurrenceKind::clock_set, id, event);
   seen.step = step;

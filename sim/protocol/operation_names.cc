@@ -5,6 +5,7 @@
 #include <stdexcept>
 
 #include "sim/base/assert.h"
+#include "sim/base/escape.h"
 #include "sim/base/read.h"
 #include "sim/protocol/request.h"
 
@@ -24,12 +25,9 @@ CustomOperationNames& custom_operation_names() {
   return names;
 }
 
+// A command of a test template is an operation, and may have any name that a file can have.
 bool is_operation_name(std::string_view name) {
-  const auto fits = [](char c) {
-    return c == '_' || c == '.' || c == '-' || (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') ||
-           (c >= 'a' && c <= 'z');
-  };
-  return !name.empty() && name.size() <= 128 && std::ranges::all_of(name, fits);
+  return !name.empty() && name.size() <= 255 && visible(utf8(name)) == name;
 }
 
 }  // namespace
@@ -39,8 +37,7 @@ Operation operation_named(std::string_view name) {
   if (built_in != built_in_operation_names.end())
     return static_cast<Operation>(built_in - built_in_operation_names.begin());
   if (!is_operation_name(name))
-    throw std::invalid_argument(
-        "an operation's name of up to 128 letters, digits, dots, hyphens and underscores");
+    throw std::invalid_argument("an operation's name of up to 255 bytes of printable text");
   constexpr std::uint32_t custom_bit = 1U << 31;
   const Operation operation{static_cast<std::uint32_t>(digest(name)) | custom_bit};
   CustomOperationNames& names = custom_operation_names();

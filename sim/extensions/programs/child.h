@@ -89,6 +89,8 @@ struct Launch {
   // For a real server: each name and value that the scenario may give to a placeholder of the
   // command. A value can add words to the command, so the user's consent must cover them all.
   std::vector<std::pair<std::string, std::string>> values = {};
+  // A recorded run had this PATH, and not the user's present one. It is empty otherwise.
+  std::string search_path = {};
   const std::map<std::string, std::string>& final_variables() const {
     return expanded_variables.empty() ? variables : expanded_variables;
   }

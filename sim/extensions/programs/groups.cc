@@ -125,6 +125,7 @@ void write_launch(JsonWriter& w, const external::Launch& launch) {
   } else if (!launch.environment.empty()) {
     write_json(w.key("environment"), launch.environment);
   }
+  if (!launch.search_path.empty()) w.member("search_path", launch.search_path);
   if (launch.protocol != usual.protocol) w.member("protocol", launch.protocol);
   if (launch.threads && launch.server.empty()) w.member("threads", true);
   if (launch.timeout != usual.timeout) write_json(w.key("timeout"), launch.timeout);
@@ -419,6 +420,11 @@ void ExternalPrograms::read(const Value& value, const Value& nodes, ObjectReader
   object.may_have("directory", launch.directory);
   read_environment(value, object, launch, r);
   external::keep_secrets_of(launch);
+  object.may_have("search_path", launch.search_path);
+  // Another machine has its programs in other folders.
+  if (launch.search_path == external::users_search_path() ||
+      launch.search_path != external::existing_folders(launch.search_path))
+    launch.search_path.clear();
   object.may_have("timeout", launch.timeout, answer_timeouts);
   object.may_have("check_determinism", check_determinism);
   if (!read_manner(value, object, launch, r)) return object.fail();
@@ -467,6 +473,8 @@ void ExternalPrograms::read(const Value& value, const Value& nodes, ObjectReader
 }
 
 bool ExternalPrograms::fit_to_dialect(Scenario& scenario, Position checks, Reader& r) const {
+  for (external::Settings* each : all_settings(scenario))
+    each->event_checks = scenario.check.events;
   if (scenario.dialect() != nullptr && scenario.workload) {
     const auto given = std::exchange(scenario.workload->retry_after, {});
     if (given && given != Workload{}.retry_after)
@@ -541,7 +549,7 @@ std::vector<FieldInfo> ExternalPrograms::fields() const {
   std::vector<FieldInfo> all{
       FieldInfo::optional("program", type_info<std::string>(),
                           "In place of an algorithm: the command that starts a program in any "
-                          "language; see scenarios/guide/how-to/other-languages.md."),
+                          "language; see scenarios/guide/how-to/nodes.md."),
       FieldInfo::optional("directory", type_info<std::string>(),
                           "The program's working directory, relative to the scenario's file; "
                           "\"$PWD/node\" is relative to where Ballast is started.",
@@ -555,6 +563,9 @@ std::vector<FieldInfo> ExternalPrograms::fields() const {
           "besides PATH, HOME, TMPDIR, LANG, LC_ALL and LC_CTYPE. Or an object with a value for "
           "each variable, where null stands for yours.",
           "[]"),
+      FieldInfo::optional("search_path", type_info<std::string>(),
+                          "The PATH of a recorded run. A replay sets it, and it replaces yours if "
+                          "all its folders exist."),
       FieldInfo::optional("protocol", TypeInfo::word(external::protocol_names()),
                           "The program's protocol.", to_json(usual.protocol)),
       FieldInfo::optional("threads", type_info<bool>(),
@@ -570,7 +581,7 @@ std::vector<FieldInfo> ExternalPrograms::fields() const {
                           "false"),
       FieldInfo::optional("server", type_info<std::string>(),
                           "In place of an algorithm: the command of an unmodified server, such as "
-                          "your own service or etcd; see scenarios/guide/tutorials/servers.md.")};
+                          "your own service or etcd; see scenarios/guide/how-to/servers.md.")};
   std::ranges::copy(type_info<external::ServerSpec>().fields, std::back_inserter(all));
   return all;
 }

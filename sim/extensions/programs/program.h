@@ -13,6 +13,7 @@
 #include "sim/extensions/programs/known_failures.h"
 #include "sim/extensions/programs/templates/commands.h"
 #include "sim/protocol/register.h"
+#include "sim/scenario/event_checks.h"
 
 namespace ballast::external {
 
@@ -131,6 +132,7 @@ struct Settings : AlgorithmConfig {
   Value options{Value::Kind::object};
   bool check_determinism = false;
   KnownFailures known_failures;
+  std::vector<EventCheck> event_checks;
   std::set<std::string> survived_gaps;  // The trial start has shown these; see host/gaps.h.
   std::uint64_t trial_digest = 0;       // This covers the files that the trial start has run.
   bool keeps_files = false;             // The trial start has written some.

@@ -114,6 +114,18 @@ std::string record_json(const Scenario& scenario, const RunOutcome& outcome,
   return out + "\n";
 }
 
+// Gives each group of servers the PATH with which it has run.
+Value with_search_paths(Value scenario, const Value& trial) {
+  for (Value& nodes : scenario.children) {
+    for (Value& group : nodes.children) {
+      const Value* own = nodes.key == "nodes" ? trial.find(group.key) : nullptr;
+      const Value* path = own != nullptr ? own->find("search_path") : nullptr;
+      if (path != nullptr && group.find(path->key) == nullptr) group.children.push_back(*path);
+    }
+  }
+  return scenario;
+}
+
 // Completes a record with its scenario. `outcome` is the document that read_outcome() has read.
 std::optional<Repro> with_scenario(Repro record, const Value& scenario, const Value& outcome,
                                    const std::string& file, Problems& problems,
@@ -121,8 +133,9 @@ std::optional<Repro> with_scenario(Repro record, const Value& scenario, const Va
   const Value nothing;
   const Value* trial = outcome.find("trial_start");
   if (trial == nullptr) trial = &nothing;
-  std::optional<Scenario> read = read_recorded(scenario, file, problems, choices.command,
-                                               choices.tries_servers ? nullptr : trial);
+  std::optional<Scenario> read =
+      read_recorded(with_search_paths(scenario, *trial), file, problems, choices.command,
+                    choices.tries_servers ? nullptr : trial);
   if (!read) return std::nullopt;
   record.scenario = std::move(*read);
   return record;

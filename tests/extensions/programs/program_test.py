@@ -156,6 +156,14 @@ class Protocol(Case):
         self.play(1, "raft (program)")
         require_violation("out", "election_safety", " 3", "n1", "n2")
 
+    def test_an_effect_and_a_message_of_the_sdk_have_no_order_within_an_answer(self):
+        on_boot = """echo '{"ran": {"job": 1}}' >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl; cat answer"""
+        for any_order, code in (False, 2), (True, 0):
+            check = {"after": "taken", "event": "ran", "key": "job", "any_order": any_order}
+            self.canned({"effects": [{"do": "observe", "fact": {"taken": {"job": 1}}}]},
+                        on_boot=on_boot, check=[{"eventually": check}])
+            self.play(code)
+
 
 class Mistakes(Case):
     def test_each_mistake_in_an_answer_has_its_own_code(self):

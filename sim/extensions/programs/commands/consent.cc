@@ -62,6 +62,7 @@ std::vector<std::string> entries_of(const external::Launch& launch) {
   w.begin_object().member("folder", folder_of(launch)).member("command", launch.command);
   write_json(w.key("environment"), launch.environment);
   for (const auto& [name, value] : launch.variables) w.member("value of " + name, value);
+  if (!launch.search_path.empty()) w.member("search_path", launch.search_path);
   if (!launch.server.empty()) write_json(w.key("files"), files_of(launch));
   // The same command as a `program` would run on the real disk.
   if (!launch.client_of.empty()) w.member("client", true);
@@ -102,7 +103,9 @@ bool user_agrees(const external::Launch& launch) {
   for (const std::string& name : launch.environment) {
     question += "  environment  " + visible(name) + "\n";
   }
-  for (const auto& [name, value] : launch.variables)
+  std::map<std::string, std::string> variables = launch.variables;
+  if (!launch.search_path.empty()) variables.try_emplace("PATH", launch.search_path);
+  for (const auto& [name, value] : variables)
     question += "  environment  " + name + "=" + visible(value) + "\n";
   std::map<std::string, std::string> code = external::files_with_code(launch);
   for (const std::string& path : files_of(launch)) {

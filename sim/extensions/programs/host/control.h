@@ -39,6 +39,8 @@ enum {
 };
 // The runner reports on this stream. Each command writes to the stream with its own number.
 enum { runner_stream = 0 };
+// A server's log file is the stream -(process id * files_per_process + a number of the file).
+static const long long files_per_process = 1 << 24;
 
 // Every program sees a machine like this.
 #define BALLAST_GUEST_RELEASE "6.1.0"
@@ -82,7 +84,7 @@ enum {
   control_unknown_call = -22,  // A call has failed, because the host lacks what `text` names.
   control_read_real = -23,     // The program opens or runs the machine's file with this real path.
   control_sdk_output = -24,    // The bytes that follow belong to the SDK's stream `number`.
-  control_command_output = -25,  // They belong to the stream `number` of a template's commands.
+  control_command_output = -25,  // They belong to the stream `number` of a command or a log file.
   // These two follow an inspection_signal, and get no answer.
   control_thread = -26,  // The thread `text` has the registers that follow, as a gregset_t.
   // The process with the id `number` is done. `size` is 1 if it runs Go. Its arguments follow.

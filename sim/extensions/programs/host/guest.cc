@@ -17,6 +17,7 @@
 #include <sstream>
 
 #include "sim/base/sentence.h"
+#include "sim/base/text.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/consent.h"
 #include "sim/extensions/programs/host/control.h"
@@ -85,12 +86,13 @@ struct Command {
   std::string file;  // as execvp takes it
   std::vector<std::string> arguments;
   std::vector<std::string> variables = {};  // those that scripts have set
+  std::string usual_path = users_search_path();
 
   fs::path path() const { return fs::path(directory) / file; }
 
   // Debian leaves the folder of its servers out of a user's PATH, so this adds it.
   std::string search_path() const {
-    std::string folders = std::getenv("PATH") == nullptr ? "" : std::getenv("PATH");
+    std::string folders = usual_path;
     for (const std::string& each : variables) {
       if (each.starts_with("PATH=")) folders = each.substr(5);
     }
@@ -193,6 +195,7 @@ Command first_command(const Launch& launch, const std::vector<std::string>& word
   Command command{launch.directory, words[0], words};
   for (const auto& [name, value] : launch.final_variables())
     command.variables.push_back(name + "=" + value);
+  if (!launch.search_path.empty()) command.usual_path = launch.search_path;
   return command;
 }
 
@@ -268,7 +271,8 @@ Guest find_guest(const Launch& launch) {
 // Whether a server's command is a script, a shell, or a wrapper such as `nice etcd`.
 bool runs_other_programs(Command command) {
   const auto is_in_path = [&](const std::string& word) {
-    return !word.contains('/') && Command{command.directory, word, {word}}.locate();
+    return !word.contains('/') &&
+           Command{command.directory, word, {word}, {}, command.usual_path}.locate();
   };
   return is_shell(command.file) || command.file.ends_with("/env") ||
          std::any_of(command.arguments.begin() + 1, command.arguments.end(), is_in_path) ||
@@ -294,6 +298,9 @@ Guest confined_guest(const Launch& launch, const MachineSetup& setup) {
   // The user's PATH differs between machines, so only a command that needs it gets it.
   if (is_own || setup.runs_commands || runs_other_programs(command))
     guest.variables.insert(guest.variables.begin(), "PATH=" + command.search_path());
+  // Python would hold back the lines that it writes to a pipe, as to tee.
+  if (!launch.server.empty())
+    guest.variables.append_range(std::array{"PYTHONUNBUFFERED=1", "TERM=dumb"});
   if (setup.runs_commands) {
     guest.arguments.insert(guest.arguments.begin(), {BALLAST_RUNNER_FILE, guest.file});
     guest.file = BALLAST_RUNNER_FILE;
@@ -302,6 +309,22 @@ Guest confined_guest(const Launch& launch, const MachineSetup& setup) {
                             "BALLAST_EVENTS=" BALLAST_EVENTS_FILE});
   }
   return guest;
+}
+
+std::string existing_folders(std::string_view search_path) {
+  std::vector<std::string> kept;
+  while (!search_path.empty()) {
+    const std::string_view folder = take_until(search_path, ':');
+    if (std::error_code ignored; !folder.starts_with('/') || fs::is_directory(folder, ignored))
+      kept.emplace_back(folder.empty() ? "." : folder);
+  }
+  return joined(kept, ":");
+}
+
+const std::string& users_search_path() {
+  static const std::string folders =
+      existing_folders(std::getenv("PATH") == nullptr ? "" : std::getenv("PATH"));
+  return folders;
 }
 
 std::string why_host_cannot_run() {

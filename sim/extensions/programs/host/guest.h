@@ -21,6 +21,10 @@ struct Guest {
   std::vector<std::string> variables;  // as "NAME=value"
 };
 
+// Leaves the folders out of a PATH that this machine lacks. The second does so for the user's.
+std::string existing_folders(std::string_view search_path);
+const std::string& users_search_path();
+
 // Finds the first word of a server's command among the node's files or in PATH. Nothing runs: a
 // script is the guest itself. Throws ProgramError.
 Guest confined_guest(const Launch& launch, const MachineSetup& setup);

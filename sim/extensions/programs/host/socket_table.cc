@@ -414,7 +414,11 @@ std::vector<OpenSocket> SocketTable::list() const {
     const auto address = [&](SocketAddress internet, const UnixName& name) {
       if (!socket.is_internet())  // As in ss(8), "@" begins an abstract name.
         return excerpt(name.path.starts_with('\0') ? "@" + name.path.substr(1) : name.path);
-      return internet == SocketAddress{} ? "" : to_text(internet);
+      if (internet == SocketAddress{}) return std::string();
+      if (socket.family != AF_INET6) return to_text(internet);
+      return formatted("[::{}]:{}",
+                       internet.ip == 0 ? "" : "ffff:" + to_text(SocketAddress{internet.ip}),
+                       internet.port);
     };
     const bool is_half_closed = socket.state == State::connected && socket.is_read_shut;
     const std::string protocol = socket.has_datagrams ? "udp" : "tcp";

@@ -1,4 +1,4 @@
-// Tells the programs and libraries on this machine from data. scenarios/guide/tutorials/servers.md
+// Tells the programs and libraries on this machine from data. scenarios/guide/how-to/servers.md
 // states the rule for users.
 #pragma once
 

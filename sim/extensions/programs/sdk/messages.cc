@@ -5,6 +5,7 @@
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/regex.h"
+#include "sim/extensions/programs/sdk/order.h"
 
 namespace ballast::external {
 namespace {
@@ -148,6 +149,13 @@ std::optional<BrokenRule> apply_sdk_messages(std::span<const SdkMessage> message
                                              ProgramTallies& tallies) {
   std::vector<Fact>& facts = context.effects->facts_ahead;
   std::size_t events_added = 0;
+  std::vector<const UserEvent*> effects;  // The facts of a server's log do have their place.
+  for (const std::vector<Fact>* stated : {&facts, &context.effects->facts}) {
+    for (const Fact& each : *stated) {
+      if (user_event_of(each) != nullptr && settings.program->server() == nullptr)
+        effects.push_back(user_event_of(each));
+    }
+  }
   for (const auto& [text, output_before, facts_before, is_unfinished] : messages) {
     const std::optional<Value> message = parse_sdk_message(text);
     if (!message) return unreadable_message("each line must be one JSON object", text);
@@ -166,6 +174,9 @@ std::optional<BrokenRule> apply_sdk_messages(std::span<const SdkMessage> message
         const std::size_t place = std::min(facts_before + events_added++, facts.size());
         facts.insert(facts.begin() + static_cast<std::ptrdiff_t>(place),
                      context.pools->user_events.add(body.key, event_fields_of(body)));
+        if (auto unknown =
+                unknown_order(settings.event_checks, effects, *user_event_of(facts[place])))
+          return unknown;
       }
     }
   }

@@ -287,6 +287,8 @@ std::string trial_json(const Scenario& scenario) {
     const Settings* settings = settings_of(group.config);
     if (settings == nullptr || settings->trial_digest == 0) continue;
     w.key(group.name).begin_object().member("digest", to_hex(settings->trial_digest));
+    const std::string& recorded = settings->program->launch().search_path;
+    w.member("search_path", recorded.empty() ? users_search_path() : recorded);
     write_json(w.key("survived_gaps"),
                std::vector(settings->survived_gaps.begin(), settings->survived_gaps.end()));
     w.end_object();

@@ -14,8 +14,8 @@ std::optional<Duration> await_servers(Scenario& scenario, Reader& r);
 // an empty text, or else says why they have not become ready.
 std::string start_servers(const Scenario& scenario,
                           const std::function<void(const World&)>& when_ready);
-// See Programs::trial_json and Programs::recall_trial. The JSON has a digest and the survived gaps
-// of each group.
+// See Programs::trial_json and Programs::recall_trial. The JSON has a digest, the PATH and the
+// survived gaps of each group.
 std::string trial_json(const Scenario& scenario);
 void recall_trial(Scenario& scenario, const Value& trial);
 

@@ -11,6 +11,7 @@
 #include "sim/extensions/programs/last_words.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/needs.h"
+#include "sim/extensions/programs/servers/log_lines.h"
 #include "sim/extensions/programs/servers/site.h"
 #include "sim/extensions/programs/templates/command_runner.h"
 
@@ -118,13 +119,19 @@ class ServerChannel final : public Channel {
 
   void note_use(const std::string& words) { incarnation_->report().is_used[words] = true; }
 
+  // Returns 0 for a line of the server's standard output or error.
+  std::int64_t stream_of(std::size_t line_end, std::int64_t of_output = 0) const {
+    const auto found = streams_of_lines_.find(line_end);
+    return found == streams_of_lines_.end() ? of_output : found->second;
+  }
+  bool is_of_command(std::size_t line_end) const { return stream_of(line_end, -1) >= 0; }
+
   // Returns the output of a step without the lines of a template's commands.
   std::string servers_part_of(const std::string& output) const {
-    if (streams_of_lines_.empty()) return output;
     std::string own;
     for (std::string_view rest = output; !rest.empty();) {
       const std::string_view line = take_line(rest);
-      if (!streams_of_lines_.contains(output.size() - rest.size())) own.append(line) += '\n';
+      if (!is_of_command(output.size() - rest.size())) own.append(without_colours(line)) += '\n';
     }
     return own;
   }
@@ -205,12 +212,16 @@ class ServerChannel final : public Channel {
     fact_line_ends_.clear();
     commands_.begin_step(*incarnation_);
     const std::string whole_log = incarnation_->take_log().append(output);
+    CopiedLines copies;
     for (std::string_view rest = whole_log; !rest.empty();) {
-      std::string line = utf8(take_line(rest));
+      std::string line = without_colours(utf8(take_line(rest)));
       const std::size_t line_end = output.size() - std::min(rest.size(), output.size());
       if (line.ends_with('\r')) line.pop_back();
       // A server may die between two writes of a secret.
       if (rest.empty() && !whole_log.ends_with('\n')) line = piece_without_secrets(line);
+      if (!streams_of_lines_.empty() && !is_of_command(line_end) &&
+          copies.is_copy(line, stream_of(line_end)))
+        continue;
       if (!line.empty()) write_line(line, line_end, lines, w);
     }
     lines.end_array();
@@ -240,9 +251,9 @@ class ServerChannel final : public Channel {
   void write_line(const std::string& line, std::size_t line_end, JsonWriter& log,
                   JsonWriter& effects) {
     std::string kept = without_tabs(utf8(without_secrets(line).substr(0, longest_log_line)));
-    if (const auto stream = streams_of_lines_.find(line_end); stream != streams_of_lines_.end()) {
-      if (stream->second == runner_stream) return commands_.read_report(line);
-      kept.insert(0, commands_.read_output(stream->second, kept));
+    if (is_of_command(line_end)) {
+      if (stream_of(line_end) == runner_stream) return commands_.read_report(line);
+      kept.insert(0, commands_.read_output(stream_of(line_end), kept));
     }
     log.begin_array().value(visible(kept)).value(read_line(line, line_end, effects)).end_array();
   }
@@ -255,7 +266,8 @@ class ServerChannel final : public Channel {
     if (seen_.is_ready && !seen_.has_ended) incarnation_->note_ready();
   }
 
-  // A script may outlive the server that it has started. Only the port then shows the server's end.
+  // A script may outlive the server that it has started. A gap of the host may be why that has
+  // ended.
   void watch_port() {
     if (spec_.ready.is_at_once) return;
     if (incarnation_->sockets().listens_on(spec_.ready.port)) {
@@ -266,10 +278,6 @@ class ServerChannel final : public Channel {
       const std::string excuse =
           incarnation_->excuse("it closed its port" + (words.empty() ? "" : ": " + words), words);
       if (!excuse.empty()) throw ProgramError{not_covered, excuse};
-      incarnation_->report().warnings.insert(Note(
-          "port_closed",
-          "a server closed its port while processes of its node went on; if it has died behind a "
-          "script, start it with exec so that Ballast sees its end"));
     }
   }
 

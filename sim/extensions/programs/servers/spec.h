@@ -1,4 +1,4 @@
-// The keys of a group that runs an unmodified server; see scenarios/guide/tutorials/servers.md.
+// The keys of a group that runs an unmodified server; see scenarios/guide/how-to/servers.md.
 #pragma once
 
 #include <algorithm>

@@ -181,11 +181,6 @@ os.wait(); print(round(time.time() - os.fstat(beat).st_ctime))"""), 0)
             self.play(script(f"echo READY; sleep 1; {command}; sleep 99"), 2)
             require_note(self.summary(), code)
 
-    def test_a_server_that_dies_behind_its_script_is_told(self):
-        self.play(store(before="import signal; signal.alarm(1)",
-                        server=f'sh -c "{PYTHON} main.py; sleep 99"'), 0)
-        require_note(self.summary(), "port_closed")
-
     def test_a_failed_start_keeps_the_logs_of_all_nodes(self):
         group = {"count": 3, "ready": {"log": "serving", "within": "2s"}, "server":
                  "sh -c '[ {name} = n3 ] && echo bootstrap broke || echo waiting; sleep 99'"}

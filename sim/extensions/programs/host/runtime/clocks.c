@@ -30,10 +30,15 @@ struct timeval timeval_of(Nanoseconds span) {
 
 Nanoseconds deadline_after(Nanoseconds span) { return span == never ? never : now + span; }
 
-// A later jump of the wall clock does not move the deadline.
-Nanoseconds deadline_at(const struct timespec* time, bool on_wall_clock) {
+static Nanoseconds deadline_at(const struct timespec* time, bool on_wall_clock) {
   const Nanoseconds reading = span_of(time);
   return reading == never ? never : reading - (on_wall_clock ? CLOCK_PAGE->wall_offset : 0);
+}
+
+long wait_until_reading(State state, const struct timespec* time, bool on_wall_clock, long result) {
+  wait_until(state, deadline_at(time, on_wall_clock), result);
+  current->is_on_wall_clock = on_wall_clock && current->deadline != never;
+  return result;
 }
 
 // --- Reading -------------------------------------------------------------------------------------
@@ -94,8 +99,7 @@ long do_times(struct tms* used) {
 long do_clock_nanosleep(clockid_t clock, int flags, const struct timespec* time,
                         struct timespec* left) {
   current->idle_polls = 0;
-  if (flags & TIMER_ABSTIME)
-    return wait_until(sleeping, deadline_at(time, is_wall_clock(clock)), 0);
+  if (flags & TIMER_ABSTIME) return wait_until_reading(sleeping, time, is_wall_clock(clock), 0);
   current->time_left = left;
   return wait_until(sleeping, deadline_after(span_of(time)), 0);
 }
@@ -107,7 +111,7 @@ long do_nanosleep(const struct timespec* span, struct timespec* left) {
 // --- Timers --------------------------------------------------------------------------------------
 
 typedef struct {
-  bool exists, is_set;
+  bool exists, is_set, is_on_wall_clock;
   clockid_t clock;
   int signal;  // 0 for none
   int thread;  // 0 for the process
@@ -131,6 +135,19 @@ Nanoseconds ring_timers(void) {
     if (timer->is_set && timer->due < earliest) earliest = timer->due;
   }
   return earliest;
+}
+
+void follow_wall_clock(void) {
+  const Nanoseconds jump = simulator.wall - simulator.monotonic - CLOCK_PAGE->wall_offset;
+  if (jump == 0) return;
+  CLOCK_PAGE->wall_offset += jump;
+  for (Thread* each = threads; each < threads + thread_count; ++each) {
+    if (each->state > runnable && each->is_on_wall_clock) each->deadline -= jump;
+  }
+  for (Timer* timer = timers; timer < timers + timer_count; ++timer) {
+    if (timer->is_on_wall_clock && timer->due != never) timer->due -= jump;
+  }
+  move_timerfds();
 }
 
 void forget_timers(bool keeps_alarm) {
@@ -190,6 +207,7 @@ long do_timer_settime(int id, int flags, const struct itimerspec* wanted, struct
   const Nanoseconds due = flags & TIMER_ABSTIME
                               ? deadline_at(&wanted->it_value, is_wall_clock(timer->clock))
                               : deadline_after(value);
+  timer->is_on_wall_clock = (flags & TIMER_ABSTIME) && is_wall_clock(timer->clock);
   set_timer(timer, value > 0, due, span_of(&wanted->it_interval));
   return 0;
 }

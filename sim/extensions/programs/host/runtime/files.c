@@ -196,7 +196,7 @@ static long open_own(const Path* path, int flags, int mode) {
 static long open_log(const Path* path, int flags, int mode) {
   const long file = own_type(path) == 0 ? open_own(path, flags, mode) : -EEXIST;
   if (file >= 0) do_close((int)file);
-  return adopt(KERNEL(dup, output_descriptor), &server_log);
+  return open_log_file(path->guest.chars);
 }
 
 long do_openat(int directory_descriptor, const char* name, int flags, int mode) {

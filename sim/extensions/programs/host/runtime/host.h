@@ -109,8 +109,9 @@ typedef struct {
   uint64_t thread_pointer;
   int* cleared_at_exit;
 
-  long call;             // the number of its last system call
-  Nanoseconds deadline;  // while it waits
+  long call;              // the number of its last system call
+  Nanoseconds deadline;   // while it waits
+  bool is_on_wall_clock;  // That deadline is a time of the wall clock.
   int* futex;
   long long ticket;            // of its sync
   struct timespec* time_left;  // of its sleep, if a signal ends it
@@ -241,6 +242,9 @@ void signal_children_of_thread(void);
 long signal_group(int group, int signal);
 // Lets the parent go on, if it waits in vfork.
 void release_parent(void);
+// These tell whether the caller is the server itself, whose crash ends the node.
+void note_listening(void);
+void note_program(const char* path);
 // These serve runner_detach and runner_kill_session.
 long detach_from_server(void);
 long kill_session(int session);
@@ -255,7 +259,10 @@ static inline Nanoseconds wall_time(void) { return now + CLOCK_PAGE->wall_offset
 // A null pointer means never.
 Nanoseconds span_of(const struct timespec* span);
 Nanoseconds deadline_after(Nanoseconds span);
-Nanoseconds deadline_at(const struct timespec* time, bool on_wall_clock);
+// Works as wait_until() does, for a reading of a clock.
+long wait_until_reading(State state, const struct timespec* time, bool on_wall_clock, long result);
+// Takes the wall clock from the simulator. A jump moves the deadlines that are times of that clock.
+void follow_wall_clock(void);
 struct timespec timespec_of(Nanoseconds span);
 void start_clocks(void);
 // Adds the time since the last call to the CPU clock of a thread; null for a time of waiting.
@@ -270,6 +277,7 @@ void forget_timers(bool keeps_alarm);
 void start_timerfd(void);
 // Returns the first moment after `time` at which a timerfd of the node becomes ready, or never.
 Nanoseconds next_timerfd_after(Nanoseconds time);
+void move_timerfds(void);
 
 // --- signals.c -----------------------------------------------------------------------------------
 
@@ -475,6 +483,8 @@ bool passes_descriptors(const struct msghdr* message);
 
 // A server's standard output and error, its syslog, and its files below /var/log.
 extern const Kind server_log;
+// Returns a descriptor whose lines go to the node's log, marked as those of this file.
+long open_log_file(const char* path);
 void start_outputs(void);
 long write_syslog(const struct msghdr* message);
 // Whether a pipe to the simulator is full depends on real time, so it must go on blocking. These
@@ -648,6 +658,8 @@ bool find_sdk_path(Path* path);
 // Returns -ENOENT unless the path is that of one of the two files in that folder.
 long open_sdk_output(const char* path, int flags);
 long open_command_output(int number);
+// Sends the bytes with the question `what`, which also has the stream's number.
+long forward_to_stream(long what, long long stream_number, const struct iovec* parts, int count);
 
 // --- calls.c -------------------------------------------------------------------------------------
 

@@ -14,9 +14,9 @@ static void send_report(struct ControlQuestion report, struct iovec attached) {
 
 static void report_end(void) {
   enum { longest_command = 1000 };
-  send_report((struct ControlQuestion){.what = control_inspected, .number = guest_pid, .size = is_go},
-              (struct iovec){guest_arguments.iov_base,
-                             least_of(guest_arguments.iov_len, longest_command)});
+  send_report(
+      (struct ControlQuestion){.what = control_inspected, .number = guest_pid, .size = is_go},
+      (struct iovec){guest_arguments.iov_base, least_of(guest_arguments.iov_len, longest_command)});
 }
 
 // The first process stays until all others have ended, and then has no threads to show.
@@ -60,6 +60,7 @@ static _Noreturn void begin_dump(int signal) {
   if (!has_handler(signal)) end_dump();
   forget_other_processes();
   descriptors[1].kind = descriptors[2].kind = &server_log;
+  descriptors[1].number = descriptors[2].number = 0;
   send_signal(NULL, signal);
   for (Thread* each = threads; each < threads + thread_count; ++each) {
     const bool receives = each->state != unused && (each->pending >> (signal - 1) & 1);

@@ -54,17 +54,51 @@ static long ignore_option(int descriptor, int level, int name, const int* value,
   return 0;
 }
 
+// Libraries write each line at once only to a terminal, so a log is one. It is a dumb one, and has
+// no settings to change.
+static long ioctl_of_terminal(int descriptor, unsigned request, long argument) {
+  enum { size_of_kernel_termios = 36 };
+  if (request == TCGETS) {
+    memset((void*)argument, 0, size_of_kernel_termios);
+  } else if (request == TIOCGWINSZ) {
+    *(struct winsize*)argument = (struct winsize){0};
+  } else if (request != TCSETS && request != TCSETSW && request != TCSETSF) {
+    return ioctl_of_output(descriptor, request, argument);
+  }
+  return 0;
+}
+
+static void stat_terminal(int descriptor, struct stat* status) { status->st_mode = S_IFCHR | 0620; }
+
+// Each file of each process is a stream; see control_command_output.
+static long write_log(int descriptor, const struct iovec* parts, int count) {
+  const long long file = descriptors[descriptor].number;
+  if (file == 0) return write_text(descriptor, parts, count);
+  note_written_text(parts, count);
+  return forward_to_stream(control_command_output, -(guest_pid * files_per_process + file), parts,
+                           count);
+}
+
 const Kind server_log = {
-    .write = write_text,
+    .write = write_log,
+    .stat = stat_terminal,
     .receive = receive_from_stream,
     .send = send_to_syslog,
     .set_option = ignore_option,
     .set_flags = keep_flags,
-    .ioctl = ioctl_of_output,
+    .ioctl = ioctl_of_terminal,
     .begin_sync = sync_nothing,
     .close = close_output,
     .is_sequential = true,
 };
+
+long open_log_file(const char* path) {
+  const long file = adopt(KERNEL(dup, output_descriptor), &server_log);
+  uint64_t hash = 0;
+  for (; *path != 0; ++path) hash = hash * 31 + (unsigned char)*path;
+  if (file >= 0) descriptors[file].number = 1 + (int)(hash % (files_per_process - 1));
+  return file;
+}
 
 void start_outputs(void) {
   adopt(1, simulator.is_server ? &server_log : &protocol_output);

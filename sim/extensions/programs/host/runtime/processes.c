@@ -15,6 +15,8 @@ typedef struct {
   bool holds_parent;  // from vfork until it calls exec or ends
   bool is_alive;
   bool is_detached;  // See runner_detach.
+  bool is_shell, has_listened;
+  bool is_below_program;  // Another program than a shell has started it, and may start it again.
   int status;
   Nanoseconds started_at;
   int parent_thread, parent_death_signal;
@@ -35,6 +37,7 @@ static struct __attribute__((aligned(page_size))) {
   int count;                         // the slots that were ever used
   int forks;
   bool is_terminated;
+  int crash;  // The server has crashed with this status, so the first process must end too.
   struct ControlAnswer answer;
   Nanoseconds time;
 } family;
@@ -101,9 +104,14 @@ static void terminate_family(void) {
 }
 
 static void report_wait(Nanoseconds deadline, long busy_calls) {
+  const Nanoseconds wall_offset = CLOCK_PAGE->wall_offset;
   ask((struct ControlQuestion){.what = deadline == never ? control_no_deadline : deadline,
                                .number = busy_calls});
   if (now < simulator.monotonic) now = simulator.monotonic;
+  // After a jump of the wall clock, each process must work out its deadline anew.
+  for (Process* each = first; each < first + family.count; ++each) {
+    if (simulator.wall - simulator.monotonic != wall_offset) each->deadline = now;
+  }
   if (simulator.is_terminated && !family.is_terminated) terminate_family();
 }
 
@@ -156,6 +164,7 @@ static void take_turn(void) {
   simulator.failed_from = self->failed_from;
   self->failed_from = 0;
   now = family.time;
+  if (family.crash != 0 && self->is_alive) die(family.crash);
   has_made_call = false;
   for (Thread* each = threads; each < threads + thread_count; ++each) {
     if (each->state == on_vfork) {
@@ -254,6 +263,8 @@ long fork_guest(long flags, long stack, int* child_id) {
                      .holds_parent = flags & CLONE_VFORK,
                      .is_alive = true,
                      .is_detached = self->is_detached,
+                     .is_shell = self->is_shell,
+                     .is_below_program = self->is_below_program || !self->is_shell,
                      .started_at = now,
                      .deadline = now};
   publish_child((int)(child - first));
@@ -319,10 +330,37 @@ static SignalCause end_of(int child, int status) {
                            : (SignalCause){CLD_KILLED, child, WTERMSIG(status)};
 }
 
+void note_listening(void) { self->has_listened = true; }
+
+void note_program(const char* path) {
+  static const char* const shells[] = {"sh", "ash", "dash", "bash", "ksh", "zsh"};
+  const char* name = path + length_of(path);
+  while (name > path && name[-1] != '/') --name;
+  self->is_shell = false;
+  for (size_t i = 0; i < COUNT(shells); ++i) self->is_shell |= compare(name, shells[i]) == 0;
+}
+
+// The server is what listens, what only scripts have started, and a daemon that has left its
+// parent. Its workers are not, because it may replace them. A crash is one of the signals of a bug.
+static bool is_crash_of_server(int status) {
+  const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+  const bool is_crash = signal == SIGSEGV || signal == SIGABRT || signal == SIGBUS ||
+                        signal == SIGILL || signal == SIGFPE;
+  return is_crash && simulator.is_server && !self->is_detached &&
+         (self->has_listened || !self->is_below_program || self->parent == 0);
+}
+
 // The simulator watches the first process. If that has only started a daemon, it stays, and ends as
 // the last one does. So it does after SIGTERM, which ends a script before its server.
 int end_process(int status) {
-  if (family.forks == 0 || (self == first && status != 0 && !family.is_terminated)) return status;
+  if (family.forks == 0 || family.crash != 0) return status;
+  if (self == first && status != 0 && !family.is_terminated) return status;
+  if (is_crash_of_server(status)) {
+    if (self == first) return status;
+    first->status = family.crash = status;
+    give_turn(first);
+    KERNEL(exit_group, 0);
+  }
   do_close_range(0, ~0U, 0);  // The others must see the end of its pipes in their next turn.
   detach_segments();
   release_parent();

@@ -32,6 +32,7 @@ void reseed_scheduler(uint64_t seed) { choices = seed; }
 long wait_until(State state, Nanoseconds deadline, long result) {
   current->state = state;
   current->deadline = deadline;
+  current->is_on_wall_clock = false;
   return result;
 }
 
@@ -174,7 +175,7 @@ static void follow_stall(void) {
 
 // Takes in what has happened while the simulator or another process had the turn.
 static void catch_up(void) {
-  CLOCK_PAGE->wall_offset = simulator.wall - simulator.monotonic;
+  follow_wall_clock();
   has_changed = true;
   follow_disk();
   follow_stall();
@@ -220,8 +221,8 @@ static Thread* pick_runnable(void) {
 }
 
 // Python's print() writes a text and its newline one after the other. A switch between the two
-// would mix the lines of two processes far more often than on Linux, and patterns would miss them.
-// So a process gets some calls in which to finish its line.
+// would mix the lines of two processes or threads far more often than on Linux, and patterns would
+// miss them. So a process gets some calls in which to finish its line.
 static int calls_left_for_line;
 
 void note_written_text(const struct iovec* parts, int count) {
@@ -229,7 +230,8 @@ void note_written_text(const struct iovec* parts, int count) {
   static bool is_line_open;
   for (const struct iovec* part = parts; part < parts + count; ++part) {
     if (part->iov_len == 0) continue;
-    if (!is_line_open && has_forked()) calls_left_for_line = calls_per_line;
+    if (!is_line_open && (has_forked() || simulator.is_server))
+      calls_left_for_line = calls_per_line;
     is_line_open = ((const char*)part->iov_base)[part->iov_len - 1] != '\n';
     if (!is_line_open) calls_left_for_line = 0;
   }

@@ -27,8 +27,8 @@ bool find_sdk_path(Path* path) {
 }
 
 // `what` is control_sdk_output or control_command_output.
-static long forward(long what, int descriptor, const struct iovec* parts, int count) {
-  const struct ControlQuestion question = {.what = what, .number = descriptors[descriptor].number};
+long forward_to_stream(long what, long long stream_number, const struct iovec* parts, int count) {
+  const struct ControlQuestion question = {.what = what, .number = stream_number};
   for (const struct iovec* part = parts; part < parts + count; ++part) {
     for (size_t done = 0; done < part->iov_len; done += max_transfer) {
       const struct iovec piece = {(char*)part->iov_base + done,
@@ -37,6 +37,10 @@ static long forward(long what, int descriptor, const struct iovec* parts, int co
     }
   }
   return total_of(parts, count);
+}
+
+static long forward(long what, int descriptor, const struct iovec* parts, int count) {
+  return forward_to_stream(what, descriptors[descriptor].number, parts, count);
 }
 
 // --- The library and the two files ---------------------------------------------------------------

@@ -179,6 +179,7 @@ long do_bind(int descriptor, const struct sockaddr* address, socklen_t size) {
 }
 
 long do_listen(int descriptor, int backlog) {
+  note_listening();
   return ask_socket(descriptor, socket_listen, (unsigned)backlog, 0);
 }
 
@@ -199,6 +200,7 @@ long do_connect(int descriptor, const struct sockaddr* address, socklen_t size) 
   if (is_syslog(address, size) && is_socket(descriptor)) {
     if (!descriptors[descriptor].has_datagrams) return -EPROTOTYPE;
     adopt(descriptor, &server_log);
+    descriptors[descriptor].number = 0;
     return 0;
   }
   if (current->state != polling) {

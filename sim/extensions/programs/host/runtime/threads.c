@@ -117,10 +117,9 @@ long do_futex(int* futex, int operation, int value, const struct timespec* timeo
   if (*futex != value) return -EAGAIN;
   current->futex = futex;
   current->idle_polls = 0;
-  const Nanoseconds deadline = command == FUTEX_WAIT
-                                   ? deadline_after(span_of(timeout))
-                                   : deadline_at(timeout, operation & FUTEX_CLOCK_REALTIME);
-  return wait_until(on_futex, deadline, -ETIMEDOUT);
+  if (command == FUTEX_WAIT)
+    return wait_until(on_futex, deadline_after(span_of(timeout)), -ETIMEDOUT);
+  return wait_until_reading(on_futex, timeout, operation & FUTEX_CLOCK_REALTIME, -ETIMEDOUT);
 }
 
 long do_sched_yield(void) { return wait_until(sleeping, now + 1000, 0); }

@@ -1,8 +1,6 @@
 // Timers that a program reads or polls; see timerfd_create(2). Nothing happens when one expires:
 // its readiness and its count follow from the clock whenever somebody looks. So a fast timer that
 // nobody reads costs nothing.
-//
-// As with all timers of the host, a later jump of the wall clock neither moves nor cancels one.
 #include <sys/timerfd.h>
 
 #include "sim/extensions/programs/host/runtime/handlers.h"
@@ -10,6 +8,9 @@
 typedef struct {
   bool exists;
   bool is_on_wall_clock;
+  bool follows_jumps;  // It was set to a time of the wall clock, when that had this offset.
+  Nanoseconds wall_offset;
+  bool cancels_on_jump, is_cancelled;
   unsigned short changes;  // See SocketReadiness.
   Nanoseconds due;         // This is the first expiration that has not been read, or never.
   Nanoseconds interval;    // This is 0 for a timer that expires once.
@@ -53,11 +54,22 @@ Nanoseconds next_timerfd_after(Nanoseconds time) {
   return earliest;
 }
 
+// All processes share the timers, so only the first that hears of a jump moves them.
+void move_timerfds(void) {
+  for (Timer* each = timers.all; each < timers.all + timers.count; ++each) {
+    const Nanoseconds jump = CLOCK_PAGE->wall_offset - each->wall_offset;
+    if (!each->exists || !each->follows_jumps || jump == 0) continue;
+    each->wall_offset += jump;
+    each->is_cancelled |= each->cancels_on_jump;
+    set_due(each, each->due == never ? never : each->due - jump);
+  }
+}
+
 // --- The kind ------------------------------------------------------------------------------------
 
 static struct SocketReadiness readiness_of_timer(int descriptor) {
   const Timer* const timer = timer_of(descriptor);
-  return (struct SocketReadiness){.events = timer->due <= now ? POLLIN : 0,
+  return (struct SocketReadiness){.events = timer->due <= now || timer->is_cancelled ? POLLIN : 0,
                                   .changes = timer->changes};
 }
 
@@ -65,6 +77,10 @@ static long read_timer(int descriptor, const struct iovec* parts, int count) {
   Timer* const timer = timer_of(descriptor);
   uint64_t expirations = unread_expirations(timer);
   if (total_of(parts, count) < sizeof expirations) return -EINVAL;
+  if (timer->is_cancelled) {
+    timer->is_cancelled = false;
+    return -ECANCELED;
+  }
   if (expirations == 0) return await_input(descriptor, 0);
   set_due(timer, next_expiration(timer));
   current->idle_polls = 0;
@@ -142,6 +158,10 @@ long do_timerfd_settime(int descriptor, int flags, const struct itimerspec* want
   const struct itimerspec before = setting_of(timer);
   const Nanoseconds value = limited_span_of(&wanted->it_value);
   const Nanoseconds zero_of_clock = timer->is_on_wall_clock ? -CLOCK_PAGE->wall_offset : 0;
+  timer->follows_jumps = timer->is_on_wall_clock && (flags & TFD_TIMER_ABSTIME);
+  timer->wall_offset = CLOCK_PAGE->wall_offset;
+  timer->cancels_on_jump = flags & TFD_TIMER_CANCEL_ON_SET;
+  timer->is_cancelled = false;
   timer->interval = limited_span_of(&wanted->it_interval);
   set_due(timer, value == 0 ? never : value + (flags & TFD_TIMER_ABSTIME ? zero_of_clock : now));
   if (old != NULL) *old = before;

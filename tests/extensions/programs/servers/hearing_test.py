@@ -1,0 +1,94 @@
+"""Ballast hears what a server says, at its time and once, and notices its end."""
+import json
+import os
+from unittest import mock
+
+import pytest
+
+from python_server import PYTHON, ServerCase, sends, server, shell, store, template
+
+pytestmark = pytest.mark.area
+
+BUFFERING_PYTHON = PYTHON.replace("-Su", "-S")
+BILLED = {"billed": r"billed job (?P<job>\d+)"}
+ONCE = [{"at_most_once": {"event": "billed", "key": "job"}}]
+
+
+def alone(group, **more):
+    return {"duration": "6s", "nodes": {"s": group}, **more}
+
+
+class Lines(ServerCase):
+    def test_a_line_is_heard_when_it_is_printed(self):
+        printing = "time.sleep(1); print('PANIC')"
+        for group in (server(printing, server=f"{BUFFERING_PYTHON} main.py"),
+                      server(printing, server=f'sh -c "{BUFFERING_PYTHON} main.py | cat"'),
+                      shell("sleep 1", "{ echo PANIC; sleep 99; } | grep PANIC")):
+            self.play(alone(group | {"never_logs": {"panic": "PANIC"}}), 1)
+
+    def test_colours_do_not_defeat_a_pattern(self):
+        group = shell(r"sleep 1; printf '\033[1;31mERROR\033[0m: lost\n'",
+                      never_logs={"loss": "^ERROR: lost$"})
+        self.play(alone(group), 1)
+
+    def test_a_line_in_two_logs_is_one_event_but_two_lines_are_two(self):
+        twice = "echo billed job 1 | tee -a /var/log/a.log"
+        for lines, code in [([twice], 0),
+                            ([twice + " /var/log/b.log"], 0),
+                            ([twice, twice], 1),
+                            (["echo billed job 1", "echo billed job 1"], 1)]:
+            with self.subTest(lines):
+                self.play(alone(shell("sleep 1", *lines, facts=BILLED), check=ONCE), code)
+
+    def test_keys_are_compared_as_json_values(self):
+        for first, second, code in [(19, 19.0, 1), ({"a": 1, "b": 2}, {"b": 2, "a": 1}, 1),
+                                    (2**53, 2**53 + 1, 0)]:
+            with self.subTest(first):
+                group = shell("sleep 1", *(sends({"billed": {"job": job}})
+                                           for job in (first, second)))
+                self.play(alone(group, check=ONCE), code)
+
+
+class Ends(ServerCase):
+    def test_a_crash_behind_a_script_is_the_end_of_the_server(self):
+        crash = "import signal; signal.signal(14, lambda *_: os.abort()); signal.alarm(1)"
+        for command in (f'sh -c "{PYTHON} main.py; sleep 99"',
+                        f'sh -c "{PYTHON} main.py & sleep 99"'):
+            self.play(store(before=crash, server=command), 1)
+            self.require_violation("assertion", code="program_ended")
+
+    def test_the_crash_of_a_worker_is_left_to_its_parent(self):
+        self.play(store(before="os.fork() or (time.sleep(1), os.abort())"), 0)
+
+
+class Clocks(ServerCase):
+    def test_a_sleep_until_a_time_of_the_wall_clock_follows_a_jump(self):
+        code = ("import ctypes\nstart, due = time.monotonic(), int(time.time()) + 4\n"
+                "ctypes.CDLL(None).clock_nanosleep(0, 1, (ctypes.c_long * 2)(due, 0), None)\n"
+                "print(round(time.time() - due), round(time.monotonic() - start))")
+        for jump, slept in ("-1s", 5), ("2s", 2):
+            self.play(alone(server(code, ready=True)), 2,
+                      faults=[{"at": "1s", "clock_jump": {"nodes": 1, "by": jump}}])
+            self.assertEqual(self.log(1), f"0 {slept}")
+
+
+class Names(ServerCase):
+    def test_a_replay_has_the_path_of_the_run(self):
+        group = shell("sleep 1; echo $PATH; echo PANIC", never_logs={"panic": "PANIC"})
+        (self.folder / "mine").mkdir()
+        with mock.patch.dict(os.environ, PATH="/usr/bin:/bin"):
+            self.play(alone(group), 1)
+        with mock.patch.dict(os.environ, PATH=f"{self.folder}/mine:/usr/bin:/bin"):
+            self.assertTrue(self.command_json("replay out --allow-programs", 0)["reproduced"])
+
+    def test_any_file_name_may_follow_the_prefix_of_a_command(self):
+        name = "singleton_driver_read+write (ü).sh"
+        self.play(template({name: "true"}), 2)
+        history = (self.folder / "out/history.jsonl").read_text().splitlines()
+        self.assertEqual({json.loads(line)["f"] for line in history}, {name})
+
+    def test_an_ipv6_socket_has_an_ipv6_address(self):
+        self.play(alone(server("six = create_server(('::', 81), family=AF_INET6)")), 2)
+        shown = self.command_json("replay out --allow-programs --until 1s --node n1", 0)
+        self.assertCountEqual([each["local"] for each in shown["nodes"][0]["connections"]],
+                              ["0.0.0.0:80", "[::]:81"])
