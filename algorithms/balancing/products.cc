@@ -1,5 +1,6 @@
-// The option `like`: the defaults of HAProxy, nginx and Envoy. scenarios/guide/how-to/proxies.md
-// lists them, and a test compares those of HAProxy and nginx with the real programs.
+// The option `like`: the defaults of HAProxy, nginx and Envoy.
+// scenarios/guide/how-to/other-tools.md lists them, and a test compares those of HAProxy and nginx
+// with the real programs.
 #include <algorithm>
 
 #include "algorithms/balancing/balancer.h"

@@ -123,7 +123,7 @@ class Figures(simulator.Case):
     def test_the_example_for_pandas_runs(self):
         pytest.importorskip("pandas")
         guide = ROOT / "scenarios/guide"
-        page = (guide / "how-to/figure-for-a-paper.md").read_text()
+        page = (guide / "how-to/other-tools.md").read_text()
         scenario = re.search(r"```json \S+\n(.*?)```", page, re.S)[1]
         (self.folder / "commits.json").write_text(scenario)
         self.command(re.search(r"\$ ballast (sweep .*)", page)[1] + " --until 4s", (0, 2))
