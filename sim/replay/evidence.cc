@@ -97,6 +97,10 @@ std::vector<Altered> find_altered(const std::string& directory) {
   Value* const value = &stored->value;
   if (hides_program(*value, there("repro.json")))
     return {{resolved, value->find("nodes")->at.line}};
+  if (const std::optional<StoredDocument> summary = document_in(there("summary.json"))) {
+    if (const Value* trial = summary->value.find("trial_start"))
+      *value = with_search_paths(*value, *trial);
+  }
   Problems problems;
   programs().locate(*value, there(resolved), problems);
   const std::optional<Scenario> scenario = read_scenario(*value, problems);

@@ -421,10 +421,7 @@ void ExternalPrograms::read(const Value& value, const Value& nodes, ObjectReader
   read_environment(value, object, launch, r);
   external::keep_secrets_of(launch);
   object.may_have("search_path", launch.search_path);
-  // Another machine has its programs in other folders.
-  if (launch.search_path == external::users_search_path() ||
-      launch.search_path != external::existing_folders(launch.search_path))
-    launch.search_path.clear();
+  if (launch.search_path == external::users_search_path()) launch.search_path.clear();
   object.may_have("timeout", launch.timeout, answer_timeouts);
   object.may_have("check_determinism", check_determinism);
   if (!read_manner(value, object, launch, r)) return object.fail();
@@ -564,8 +561,7 @@ std::vector<FieldInfo> ExternalPrograms::fields() const {
           "each variable, where null stands for yours.",
           "[]"),
       FieldInfo::optional("search_path", type_info<std::string>(),
-                          "The PATH of a recorded run. A replay sets it, and it replaces yours if "
-                          "all its folders exist."),
+                          "The PATH of a recorded run, in place of yours. A replay sets it."),
       FieldInfo::optional("protocol", TypeInfo::word(external::protocol_names()),
                           "The program's protocol.", to_json(usual.protocol)),
       FieldInfo::optional("threads", type_info<bool>(),

@@ -133,9 +133,10 @@ struct Settings : AlgorithmConfig {
   bool check_determinism = false;
   KnownFailures known_failures;
   std::vector<EventCheck> event_checks;
-  std::set<std::string> survived_gaps;  // The trial start has shown these; see host/gaps.h.
-  std::uint64_t trial_digest = 0;       // This covers the files that the trial start has run.
-  bool keeps_files = false;             // The trial start has written some.
+  std::set<std::string> survived_gaps;   // The trial start has shown these; see host/gaps.h.
+  std::uint64_t trial_digest = 0;        // This covers the files that the trial start has run.
+  std::set<std::string> trial_programs;  // These are those files.
+  bool keeps_files = false;              // The trial start has written some.
   // If the workload is a template, this is set, and holds the commands that the node has.
   std::optional<std::vector<TemplateCommand>> commands;
   std::string groups = "{}";         // JSON, for `boot`

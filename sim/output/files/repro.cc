@@ -114,18 +114,6 @@ std::string record_json(const Scenario& scenario, const RunOutcome& outcome,
   return out + "\n";
 }
 
-// Gives each group of servers the PATH with which it has run.
-Value with_search_paths(Value scenario, const Value& trial) {
-  for (Value& nodes : scenario.children) {
-    for (Value& group : nodes.children) {
-      const Value* own = nodes.key == "nodes" ? trial.find(group.key) : nullptr;
-      const Value* path = own != nullptr ? own->find("search_path") : nullptr;
-      if (path != nullptr && group.find(path->key) == nullptr) group.children.push_back(*path);
-    }
-  }
-  return scenario;
-}
-
 // Completes a record with its scenario. `outcome` is the document that read_outcome() has read.
 std::optional<Repro> with_scenario(Repro record, const Value& scenario, const Value& outcome,
                                    const std::string& file, Problems& problems,
@@ -142,6 +130,24 @@ std::optional<Repro> with_scenario(Repro record, const Value& scenario, const Va
 }
 
 }  // namespace
+
+Value with_search_paths(Value scenario, const Value& trial) {
+  const auto exists = [](const Value& folder) {
+    std::error_code ignored;
+    return std::filesystem::is_directory(folder.text, ignored);
+  };
+  Value* const nodes = scenario.find("nodes");
+  if (nodes == nullptr) return scenario;
+  for (Value& group : nodes->children) {
+    const Value* own = trial.find(group.key);
+    const Value* path = own != nullptr ? own->find("search_path") : nullptr;
+    const Value* used = own != nullptr ? own->find("used_folders") : nullptr;
+    if (path != nullptr && used != nullptr && std::ranges::all_of(used->children, exists) &&
+        group.find(path->key) == nullptr)
+      group.children.push_back(*path);
+  }
+  return scenario;
+}
 
 bool has_aimed_faults(const Scenario& scenario) {
   const auto is_aimed = [](const Fault& each) { return each.when && each.optional; };

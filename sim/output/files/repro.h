@@ -115,4 +115,8 @@ struct CommonPrefix {
 };
 CommonPrefix common_prefix(const PrefixHashes& a, const PrefixHashes& b);
 
+// Gives each group of servers the PATH that a record's `trial_start` has for it, unless the group
+// has run a program from a folder that this machine lacks.
+Value with_search_paths(Value scenario, const Value& trial);
+
 }  // namespace ballast

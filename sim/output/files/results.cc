@@ -459,6 +459,7 @@ RecordingOptions around_faults(RecordingOptions options, const Recording& first,
   std::optional<std::uint64_t> violation;
   if (verdict == Verdict::violated) violation = survey.records();  // Most violations end their run.
   options.selection = survey.around_faults(first.trace_cap(), violation);
+  options.is_repeat = true;
   return options;
 }
 
@@ -555,7 +556,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   const bool exceeds_cap = with_history && recording.trace().left_out() > 0;
   const bool lacks_story = result.outcome.verdict == Verdict::violated && !teller;
   Recording repeat(exceeds_cap ? around_faults(wanted, recording, result.outcome.verdict)
-                               : RecordingOptions{TraceLevel::none});
+                               : RecordingOptions{.trace = TraceLevel::none, .is_repeat = true});
   const bool is_recorded_fully = try_reruns(options, [&] {
     if (exceeds_cap || lacks_story)
       result.diverged =

@@ -3,11 +3,31 @@
 #include <algorithm>
 #include <charconv>
 
+#include "sim/base/json_number.h"
 #include "sim/base/text.h"
 #include "sim/extensions/histories/reading/operation_reader.h"
 
 namespace ballast::history {
 namespace {
+
+// Whether the word is a number of JSON with a fraction or an exponent.
+bool is_decimal(std::string_view word) {
+  const auto skip_one_of = [&](std::string_view letters) {
+    const bool is_there = !word.empty() && letters.contains(word.front());
+    word.remove_prefix(is_there ? 1 : 0);
+    return is_there;
+  };
+  const auto skip_digits = [&] {
+    const std::size_t count = std::min(word.find_first_not_of("0123456789"), word.size());
+    word.remove_prefix(count);
+    return count > 0;
+  };
+  skip_one_of("-");
+  if (!skip_digits() || word.empty() || (skip_one_of(".") && !skip_digits())) return false;
+  if (!skip_one_of("eE")) return word.empty();
+  skip_one_of("+-");
+  return skip_digits() && word.empty();
+}
 
 // Returns the length of the valid UTF-8 prefix. Overlong forms, surrogates and code points beyond
 // Unicode are invalid.
@@ -257,6 +277,9 @@ class EdnReader {
     // The integers 5, +5 and 5N are equal.
     std::string_view digits = word.substr(word.size() > 1 && word[0] == '+' ? 1 : 0);
     if (digits.size() > 1 && digits.ends_with('N')) digits.remove_suffix(1);
+    // So is 5.0, as in a history of JSON.
+    const std::string normal = is_decimal(digits) ? normal_json_number(digits) : "";
+    if (!normal.empty()) digits = normal;
     const char* end = digits.data() + digits.size();
     const auto [stop, error] = std::from_chars(digits.data(), end, out.integer);
     const bool fits = out.integer > -Values::max_integer && out.integer < Values::max_integer;
@@ -267,7 +290,7 @@ class EdnReader {
     const bool is_whole =
         digits.find_first_not_of("0123456789", digits[0] == '-' ? 1 : 0) == std::string_view::npos;
     out.kind = word[0] == ':' ? Datum::Kind::text : Datum::Kind::other;
-    out.text = word[0] == ':' ? word.substr(1) : is_whole ? digits : word;
+    out.text = word[0] == ':' ? word.substr(1) : is_whole || !normal.empty() ? digits : word;
     return true;
   }
 

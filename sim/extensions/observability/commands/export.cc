@@ -150,10 +150,10 @@ constexpr auto exporter_names = [] {
   return names;
 }();
 
-// The second batch of spans.json is spans.2.json.
+// The second batch of spans.json is spans.batch-2.json.
 std::string path_of_batch(const std::filesystem::path& first, std::string_view number) {
   return std::filesystem::path(first).replace_extension(
-      formatted("{}{}", number, first.extension().string()));
+      formatted("batch-{}{}", number, first.extension().string()));
 }
 
 // An earlier export under this name may have had more batches, which must not pass for the new
@@ -174,10 +174,10 @@ std::string command_to_post(std::string_view address, const std::string& path,
       formatted("curl -fsS {} -H 'Content-Type: application/json' --data-binary @", address);
   if (batches == 1) return curl + shell_quoted(path);
   const std::filesystem::path first(path);
-  return formatted(R"((for n in '' $(seq -f .%g 2 {}); do {}{}"$n"{} && sleep 0.2 || exit; done))",
-                   batches, curl,
-                   shell_quoted(std::filesystem::path(first).replace_extension().string()),
-                   first.has_extension() ? shell_quoted(first.extension().string()) : "");
+  return formatted(
+      R"((for n in '' $(seq -f .batch-%g 2 {}); do {}{}"$n"{} && sleep 0.2 || exit; done))",
+      batches, curl, shell_quoted(std::filesystem::path(first).replace_extension().string()),
+      first.has_extension() ? shell_quoted(first.extension().string()) : "");
 }
 
 ExitCode execute_export(const Arguments& arguments) {

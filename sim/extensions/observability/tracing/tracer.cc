@@ -47,6 +47,12 @@ OccurrenceMask Tracer::wants() const { return all_occurrences | mask_of(Occurren
 void Tracer::prepare(const Scenario& scenario) {
   names_ = scenario.node_names();
   pauses_.resize(scenario.server_count() + scenario.client_count() + 1);
+  const std::vector<Group> groups = scenario.node_groups();
+  for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
+    const NodeGroup& group = scenario.groups[g];
+    if (group.algorithm != nullptr && group.traits().answers_http)
+      answers_each_copy_.insert_range(groups[g].nodes);
+  }
   if (scenario.workload) fan_out_ = scenario.workload->fan_out;
 }
 
@@ -234,6 +240,10 @@ void Tracer::forget_copies(NodeId node, Time at, std::string_view error) {
       if (answers_each_copy_.contains(node)) close(span, at, error);
     }
   }
+  // So has a real server. Closing an answered span changes nothing.
+  for (const auto& [connection, span] : std::ranges::subrange(
+           connections_.lower_bound({node.value}), connections_.lower_bound({node.value + 1})))
+    close(span, at, error);
 }
 
 // A request reaches a real server as bytes, and the answer returns on the same connection. Returns
@@ -420,9 +430,15 @@ void Tracer::received(const Occurrence& seen) {
     run_.spans[step.scope].kind = SpanKind::consumer;
     run_.spans[step.scope].peer = seen.peer;
   }
+  const StreamSegment* const segment = details_->segment();
+  if (segment && (segment->kind == SegmentKind::Close || segment->kind == SegmentKind::Reset)) {
+    const Key connection{seen.node.value, seen.peer.value, segment->from.port};
+    if (const auto ended = connections_.extract(connection))
+      close(ended.mapped(), seen.at, "no answer");
+  }
   const RequestId request = contexts_[step.scope].request = contexts_[call].request;
   if (!request.client) return;
-  if (const StreamSegment* segment = details_->segment(); segment && contexts_[call].is_request) {
+  if (segment && contexts_[call].is_request) {
     run_.spans[step.scope].is_opaque = true;
     connections_[{seen.node.value, seen.peer.value, segment->from.port}] = step.scope;
   } else if (contexts_[call].is_request && !duplicate) {
@@ -458,7 +474,8 @@ void Tracer::crashed(const Occurrence& seen) {
 }
 
 TracedRun Tracer::take() {
-  for (const NodeId node : answers_each_copy_) forget_copies(node, run_.ended, "unfinished");
+  for (NodeId node{1}; node.value < pauses_.size(); node = node.next())
+    forget_copies(node, run_.ended, "unfinished");
   for (const auto& request : open_requests_) close(request.second, run_.ended, "unfinished");
   for (std::size_t i = 0; i < run_.spans.size(); ++i) {
     Span& span = run_.spans[i];

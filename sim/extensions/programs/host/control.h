@@ -39,7 +39,8 @@ enum {
 };
 // The runner reports on this stream. Each command writes to the stream with its own number.
 enum { runner_stream = 0 };
-// A server's log file is the stream -(process id * files_per_process + a number of the file).
+// A server's log file is the stream -(process id * files_per_process + a number of the file). For
+// syslog and for the files of tee, which hold the lines of others, that id is 0.
 static const long long files_per_process = 1 << 24;
 
 // Every program sees a machine like this.

@@ -311,19 +311,17 @@ Guest confined_guest(const Launch& launch, const MachineSetup& setup) {
   return guest;
 }
 
-std::string existing_folders(std::string_view search_path) {
-  std::vector<std::string> kept;
-  while (!search_path.empty()) {
-    const std::string_view folder = take_until(search_path, ':');
-    if (std::error_code ignored; !folder.starts_with('/') || fs::is_directory(folder, ignored))
-      kept.emplace_back(folder.empty() ? "." : folder);
-  }
-  return joined(kept, ":");
-}
-
 const std::string& users_search_path() {
-  static const std::string folders =
-      existing_folders(std::getenv("PATH") == nullptr ? "" : std::getenv("PATH"));
+  static const std::string folders = [] {
+    std::vector<std::string> kept;
+    for (std::string_view rest = std::getenv("PATH") == nullptr ? "" : std::getenv("PATH");
+         !rest.empty();) {
+      const std::string_view folder = take_until(rest, ':');
+      if (std::error_code ignored; !folder.starts_with('/') || fs::is_directory(folder, ignored))
+        kept.emplace_back(folder.empty() ? "." : folder);
+    }
+    return joined(kept, ":");
+  }();
   return folders;
 }
 

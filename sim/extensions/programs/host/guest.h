@@ -21,8 +21,7 @@ struct Guest {
   std::vector<std::string> variables;  // as "NAME=value"
 };
 
-// Leaves the folders out of a PATH that this machine lacks. The second does so for the user's.
-std::string existing_folders(std::string_view search_path);
+// Returns the user's PATH, without the folders that this machine lacks.
 const std::string& users_search_path();
 
 // Finds the first word of a server's command among the node's files or in PATH. Nothing runs: a

@@ -168,6 +168,15 @@ class NodeIncarnation {
                              "; standard output belongs to the protocol, which needs JSON with "
                              "\"src\", \"dest\" and \"body\"; log to standard error"};
     }
+    // This is the schema Message in Maelstrom's net.clj.
+    for (const Value& member : message.children) {
+      const std::string& key = member.key;
+      if (key == "src" || key == "dest" || key == "body" || (key == "id" && integer_of(member)))
+        continue;
+      throw ProgramError{{"malformed_message", "a message has the form that Maelstrom prescribes"},
+                         {},
+                         ": expected no member " + in_quotes(key) + " in " + excerpt(line)};
+    }
     Value body = take(message, "body");
     const std::string& source = get(message, "src").text;
     const std::string& destination = get(message, "dest").text;

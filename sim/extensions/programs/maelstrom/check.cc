@@ -26,6 +26,7 @@ class MaelstromCheck final : public RunCheck, public RunListener {
     if (line.invocation) return calls_.push_back({call, op});
     calls_[op.number].operation = op;
     calls_[op.number].reply = call.reply;
+    calls_[op.number].elements = call.elements;
     succeeded_ += op.succeeded();
     updates_ +=
         op.succeeded() && (op.operation == Operation::add || op.operation == Operation::enqueue);
@@ -100,8 +101,7 @@ class MaelstromCheck final : public RunCheck, public RunListener {
         formatted("the servers exchanged {}.{} messages per operation", tenths / 10, tenths % 10);
     using enum maelstrom::WorkloadKind;
     const bool is_set = options_.workload == broadcast || options_.workload == g_set;
-    const auto stable =
-        is_set ? stable_latencies(options_.workload, calls_) : std::vector<Duration>();
+    const auto stable = is_set ? stable_latencies(calls_) : std::vector<Duration>();
     if (!stable.empty()) {
       values.set(median, stable[stable.size() / 2]);
       values.set(longest, stable.back());

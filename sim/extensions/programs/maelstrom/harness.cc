@@ -209,6 +209,7 @@ class MaelstromClient final : public Wrapper {
       return;
     }
     take(call.reply, "msg_id");
+    pack_elements(workload_, call);
     Returned returned{call.id, outcome_of(workload_, call), summary_of(call)};
     if (call.is_final) return append(context.effects->facts, returned);
 
@@ -236,6 +237,7 @@ class MaelstromClient final : public Wrapper {
   std::int64_t summary_of(const Call& call) const {
     if (get(call.reply, "type").text == "error") return 0;
     if (call.command.operation == Operation::cas) return 1;
+    if (call.elements) return std::ssize(*call.elements);
     const Value& result = result_of(workload_, call);
     return integer_of(result).value_or(std::ssize(result.children));
   }
@@ -321,7 +323,11 @@ std::string history_members(const World& world, const RequestId& id, bool succee
   // The last member of a request after its type is the argument.
   const Value argument = call.request.children.size() > 1 ? call.request.children.back() : Value();
   const bool has_result = succeeded && call.command.operation != Operation::add;
-  write_json(w.key("value"), has_result ? result : argument);
+  if (has_result && call.elements) {
+    write_json(w.key("value"), *call.elements);
+  } else {
+    write_json(w.key("value"), has_result ? result : argument);
+  }
   w.member("node", to_text(call.server));
   return json.substr(1);
 }

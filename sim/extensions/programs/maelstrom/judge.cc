@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 
+#include "sim/base/hash_map.h"
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/maelstrom/body.h"
 
@@ -26,6 +27,10 @@ Sentence reply_to(const RecordedCall& call) {
                   call.is_final ? "final " : "", get(call.request, "type").text,
                   call.operation.returned)
       .about(call.id);
+}
+
+std::span<const std::int64_t> elements_of(const Call& call) {
+  return call.elements ? *call.elements : std::span<const std::int64_t>();
 }
 
 history::Word word_of(const Value& v, history::Values& values) {
@@ -64,16 +69,35 @@ Finding judge_ids(const Calls& calls) {
 // --- Sets and counters ---------------------------------------------------------------------------
 
 // The model set-full judges by the last read, so each node's final read takes its turn as the last.
-Finding judge_set(WorkloadKind workload, const Calls& calls) {
-  std::set<std::int64_t> added;
+// An earlier read matters only if it is the first to show an element whose addition is uncertain.
+Finding judge_set(const Calls& calls) {
+  struct Element {
+    bool is_certain = false;
+    const RecordedCall* last_seen_by = nullptr;
+  };
+  HashMap<std::int64_t, Element> added;
   for (const RecordedCall& call : calls) {
-    if (call.command.operation == Operation::add && !failed(call)) added.insert(call.command.value);
+    if (call.command.operation == Operation::add && !failed(call))
+      added[call.command.value].is_certain |= succeeded(call);
   }
   history::History set;
   set.objects.push_back("");
   for (const RecordedCall& call : calls) {
     const bool adds = call.command.operation == Operation::add;
     if (adds ? failed(call) : !succeeded(call)) continue;
+    bool matters = adds || call.is_final;
+    for (const std::int64_t value : elements_of(call)) {
+      Element* element = added.find(value);
+      if (element == nullptr) {
+        return {&call,
+                {"{} has the element {}, which no client has added", reply_to(call), value},
+                "unexpected_element"};
+      }
+      if (std::exchange(element->last_seen_by, &call) == &call)
+        return {&call, {"{} has the element {} twice", reply_to(call), value}, "duplicate_element"};
+      matters |= !std::exchange(element->is_certain, true);
+    }
+    if (!matters) continue;
     history::RecordedOperation& op = set.operations.emplace_back();
     op.action = adds ? history::Action::add : history::Action::read;
     op.outcome = succeeded(call) ? history::Observed::ok : history::Observed::unknown;
@@ -85,17 +109,9 @@ Finding judge_set(WorkloadKind workload, const Calls& calls) {
       op.argument = call.command.value % history::Values::max_integer;
       continue;
     }
-    op.result = word_of(result_of(workload, call), set.values);
-    std::set<history::Word> seen;
-    for (const history::Word element : set.values.elements(op.result)) {
-      if (!seen.insert(element).second)
-        return {
-            &call, {"{} has the element {} twice", reply_to(call), element}, "duplicate_element"};
-      if (added.contains(element)) continue;
-      return {&call,
-              {"{} has the element {}, which no client has added", reply_to(call), element},
-              "unexpected_element"};
-    }
+    op.result = std::ranges::fold_left(
+        elements_of(call), history::nil,
+        [&](history::Word list, std::int64_t value) { return set.values.extended(list, value); });
     if (!call.is_final) continue;
     put_in_order(set);
     for (const history::Violation& breach :
@@ -328,22 +344,27 @@ Finding judge_isolation(const Calls& calls, history::TransactionModel model,
 
 }  // namespace
 
-std::vector<Duration> stable_latencies(WorkloadKind workload, const Calls& calls) {
+std::vector<Duration> stable_latencies(const Calls& calls) {
   struct Element {
     Time known = Time::max();
     Time absent = {};
     const RecordedCall* last_seen_by = nullptr;
   };
-  std::map<std::int64_t, Element> elements;
+  std::vector<Element> elements;
+  HashMap<std::int64_t, std::size_t> numbers;  // These count from 1.
+  const auto element_of = [&](std::int64_t value) -> Element& {
+    std::size_t& number = numbers[value];
+    if (number == 0) elements.resize(number = numbers.size());
+    return elements[number - 1];
+  };
   for (const RecordedCall& call : calls) {
     if (call.command.operation == Operation::add) {
-      Time& known = elements[call.command.value].known;
+      Time& known = element_of(call.command.value).known;
       if (succeeded(call)) known = std::min(known, call.operation.returned);
     }
     if (call.command.operation != Operation::read || !succeeded(call)) continue;
-    for (const Value& each : result_of(workload, call).children)
-      elements[*integer_of(each)].last_seen_by = &call;
-    for (auto& [value, element] : elements) {
+    for (const std::int64_t value : elements_of(call)) element_of(value).last_seen_by = &call;
+    for (Element& element : elements) {
       if (element.last_seen_by == &call) {
         element.known = std::min(element.known, call.operation.returned);
       } else {
@@ -352,7 +373,7 @@ std::vector<Duration> stable_latencies(WorkloadKind workload, const Calls& calls
     }
   }
   std::vector<Duration> all;
-  for (const auto& [value, element] : elements) {
+  for (const Element& element : elements) {
     if (element.last_seen_by != nullptr)
       all.push_back(std::max(element.absent - element.known, Duration{}));
   }
@@ -368,7 +389,7 @@ Finding judge_calls(const Options& options, const Calls& calls, bool read_all) {
       return judge_ids(calls);
     case WorkloadKind::broadcast:
     case WorkloadKind::g_set:
-      return judge_set(options.workload, calls);
+      return judge_set(calls);
     case WorkloadKind::g_counter:
     case WorkloadKind::pn_counter:
       return judge_counter(options.workload, calls);

@@ -35,7 +35,6 @@ Finding judge_calls(const Options& options, const std::vector<RecordedCall>& cal
 
 // For each element of a set that was not lost, as in Jepsen's set-full: the time from its first
 // confirmation to the start of the last read without it. Ascending.
-std::vector<Duration> stable_latencies(WorkloadKind workload,
-                                       const std::vector<RecordedCall>& calls);
+std::vector<Duration> stable_latencies(const std::vector<RecordedCall>& calls);
 
 }  // namespace ballast::maelstrom

@@ -213,6 +213,17 @@ Completion outcome_of(WorkloadKind workload, const Call& call) {
   return Completion::info;
 }
 
+void pack_elements(WorkloadKind workload, Call& call) {
+  Value* list = workload == broadcast || workload == g_set
+                    ? call.reply.find(result_member(workload, "read"))
+                    : nullptr;
+  if (list == nullptr || get(call.reply, "type").text == "error") return;
+  std::vector<std::int64_t> elements;
+  elements.reserve(list->children.size());
+  for (const Value& each : std::exchange(list->children, {})) elements.push_back(*integer_of(each));
+  call.elements = std::make_shared<const std::vector<std::int64_t>>(std::move(elements));
+}
+
 const Value& result_of(WorkloadKind workload, const Call& call) {
   const Value& result = get(call.reply, result_member(workload, get(call.request, "type").text));
   const bool by_key = workload == kafka && call.command.operation != Operation::enqueue;

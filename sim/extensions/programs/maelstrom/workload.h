@@ -3,6 +3,9 @@
 // table.
 #pragma once
 
+#include <memory>
+#include <vector>
+
 #include "sim/extensions/programs/maelstrom/options.h"
 #include "sim/protocol/fact.h"
 
@@ -17,6 +20,9 @@ struct Call {
   Value request;
   bool is_given_up = false;
   Value reply = {};  // null without one
+  // A read of a set has its elements here, and an empty list in the reply. All reads together grow
+  // with the square of the run's length.
+  std::shared_ptr<const std::vector<std::int64_t>> elements = {};
 };
 
 // The operations that have a request, as a JSON array.
@@ -35,6 +41,8 @@ std::string missed_members(const Value& reply, std::string_view result);
 std::string missed_form(WorkloadKind workload, const Call& call);
 // The functions below REQUIRE a reply of the right form.
 Completion outcome_of(WorkloadKind workload, const Call& call);
+// Fills in Call::elements, if the reply is a read of a set.
+void pack_elements(WorkloadKind workload, Call& call);
 // The part of the reply that holds the result; null if there is none.
 const Value& result_of(WorkloadKind workload, const Call& call);
 

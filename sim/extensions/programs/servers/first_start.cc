@@ -257,6 +257,20 @@ void keep_trial(NodeGroup& group, std::uint64_t digest, const std::set<std::stri
   for (NodeVariant& variant : group.variants) settings_of(variant.config)->survived_gaps = gaps;
 }
 
+// Returns the folders of a PATH in which one of the programs lies, or a link of its name.
+std::vector<std::string> folders_with(const std::set<std::string>& programs,
+                                      std::string_view search_path) {
+  std::vector<std::string> folders = parts_between(':', std::string(search_path));
+  std::erase_if(folders, [&](const std::string& folder) {
+    return !folder.starts_with('/') ||
+           std::ranges::none_of(programs, [&](const std::filesystem::path& program) {
+             std::error_code ignored;
+             return std::filesystem::equivalent(folder / program.filename(), program, ignored);
+           });
+  });
+  return folders;
+}
+
 // The seed is fixed, so that all runs of a scenario get the same answer.
 Scenario without_requests_and_faults(Scenario scenario) {
   scenario.seed = 1;
@@ -288,7 +302,9 @@ std::string trial_json(const Scenario& scenario) {
     if (settings == nullptr || settings->trial_digest == 0) continue;
     w.key(group.name).begin_object().member("digest", to_hex(settings->trial_digest));
     const std::string& recorded = settings->program->launch().search_path;
-    w.member("search_path", recorded.empty() ? users_search_path() : recorded);
+    const std::string& search_path = recorded.empty() ? users_search_path() : recorded;
+    w.member("search_path", search_path);
+    write_json(w.key("used_folders"), folders_with(settings->trial_programs, search_path));
     write_json(w.key("survived_gaps"),
                std::vector(settings->survived_gaps.begin(), settings->survived_gaps.end()));
     w.end_object();
@@ -328,6 +344,7 @@ std::optional<Duration> await_servers(Scenario& scenario, Reader& r) {
     if (!group.program) continue;
     const ProgramReport& report = start.ready_report_of(group.name);
     keep_trial(group, digest_of_files(report.executed), report.survived_gaps);
+    settings_of(group.config)->trial_programs = report.executed;
     settings_of(group.config)->keeps_files = report.keeps_files;
     if (report.uses_udp) group.abilities.add(Ability::datagrams);
   }

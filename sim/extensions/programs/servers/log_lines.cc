@@ -1,5 +1,10 @@
 #include "sim/extensions/programs/servers/log_lines.h"
 
+#include <algorithm>
+#include <functional>
+#include <ranges>
+#include <utility>
+
 #include "sim/extensions/programs/host/control.h"
 #include "sim/extensions/programs/regex.h"
 
@@ -17,14 +22,28 @@ std::string without_colours(std::string_view line) {
   return plain.append(line);
 }
 
-bool CopiedLines::is_copy(const std::string& line, std::int64_t stream) {
-  Counts& counts = lines_[line];
-  const std::uint64_t own = ++counts.by_stream[stream];
-  if (stream == 0) return own <= counts.in_files;
-  std::uint64_t& of_process = counts.by_process[stream / files_per_process];
-  if (own <= of_process) return true;
-  of_process = own;
-  return ++counts.in_files <= counts.by_stream[0];
+std::uint64_t CopiedEvents::occurrences(const CountsByStream& counts) {
+  std::map<std::int64_t, std::uint64_t> by_process;
+  for (const auto& [stream, count] : counts) {
+    std::uint64_t& own = by_process[stream / files_per_process];
+    own = std::max(own, count);
+  }
+  const std::uint64_t in_shared_logs = std::exchange(by_process[0], 0);
+  return std::max(in_shared_logs, std::ranges::fold_left(by_process | std::views::values,
+                                                         std::uint64_t{0}, std::plus()));
+}
+
+bool CopiedEvents::is_copy(const std::string& event, std::int64_t stream) {
+  constexpr std::size_t max_events = 1'000;
+  if (events_.size() > max_events) {
+    events_.erase(oldest_first_.front());
+    oldest_first_.pop_front();
+  }
+  CountsByStream& counts = events_[event];
+  if (counts.empty()) oldest_first_.push_back(event);
+  const std::uint64_t before = occurrences(counts);
+  ++counts[stream];
+  return occurrences(counts) == before;
 }
 
 }  // namespace ballast::external

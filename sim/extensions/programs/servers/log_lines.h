@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <string>
 #include <string_view>
@@ -11,20 +12,22 @@ namespace ballast::external {
 // Removes the control sequences of ECMA-48, such as colours.
 std::string without_colours(std::string_view line);
 
-// Finds the lines of one step that a server has written to several logs, as tee does.
-class CopiedLines {
+// Finds the events that a server has written to several logs. Such an event has happened as often
+// as its fullest log says. The files that several processes write for themselves count together,
+// because each may have done the work.
+class CopiedEvents {
  public:
-  // Returns whether the line only repeats one of another log. `stream` is 0 for the output, and
-  // else that of a log file; see files_per_process. The same line in the files of two processes
-  // counts twice, because each may have done the work.
-  bool is_copy(const std::string& line, std::int64_t stream);
+  // Returns whether the event only repeats one of another log. `stream` is 0 for the output, and
+  // else that of a log file; see files_per_process.
+  bool is_copy(const std::string& event, std::int64_t stream);
 
  private:
-  struct Counts {
-    std::map<std::int64_t, std::uint64_t> by_stream, by_process;
-    std::uint64_t in_files = 0;
-  };
-  std::map<std::string, Counts> lines_;
+  using CountsByStream = std::map<std::int64_t, std::uint64_t>;
+  static std::uint64_t occurrences(const CountsByStream& counts);
+
+  // A copy follows soon, so only the latest events are kept.
+  std::map<std::string, CountsByStream> events_;
+  std::deque<std::string> oldest_first_;
 };
 
 }  // namespace ballast::external

@@ -26,9 +26,9 @@ std::string without_tabs(std::string line) {
 }
 
 // Writes a field of a user event. It becomes a number only if that keeps its digits, so that the
-// ids "007" and "7" remain different.
+// ids "007" and "7" remain different, and so do the versions "1.1" and "1.10".
 void write_field(JsonWriter& w, std::string_view text) {
-  static const Regex number(R"(0|-?[1-9]\d{0,17}|-?(0|[1-9]\d{0,17})\.\d+)");
+  static const Regex number(R"(0|-?[1-9]\d{0,17}|-?(0|[1-9]\d{0,17})\.(0+|\d*[1-9]))");
   static const Regex boolean("(?i)true|false");
   number.matches(text) || boolean.matches(text) ? w.raw(lower(text)) : w.value(utf8(text));
 }
@@ -212,16 +212,12 @@ class ServerChannel final : public Channel {
     fact_line_ends_.clear();
     commands_.begin_step(*incarnation_);
     const std::string whole_log = incarnation_->take_log().append(output);
-    CopiedLines copies;
     for (std::string_view rest = whole_log; !rest.empty();) {
       std::string line = without_colours(utf8(take_line(rest)));
       const std::size_t line_end = output.size() - std::min(rest.size(), output.size());
       if (line.ends_with('\r')) line.pop_back();
       // A server may die between two writes of a secret.
       if (rest.empty() && !whole_log.ends_with('\n')) line = piece_without_secrets(line);
-      if (!streams_of_lines_.empty() && !is_of_command(line_end) &&
-          copies.is_copy(line, stream_of(line_end)))
-        continue;
       if (!line.empty()) write_line(line, line_end, lines, w);
     }
     lines.end_array();
@@ -327,6 +323,9 @@ class ServerChannel final : public Channel {
       if (!groups) continue;
       note_use(unmatched("facts." + fact));
       const std::vector<std::string> fields = fields_of(regex);
+      std::string event = fact;
+      for (const std::string& field : fields) (event += '\n') += regex.named_group(*groups, field);
+      if (!is_of_command(line_end) && seen_.events.is_copy(event, stream_of(line_end))) continue;
       // A story selects user events by their keys, and so need not quote each of their lines.
       const bool is_registered = find_fact_kind(fact, fields) != nullptr;
       is_notable |= is_registered;
@@ -356,6 +355,7 @@ class ServerChannel final : public Channel {
     bool has_ready_line = false, is_ready = false;
     bool has_listened = false, has_ended = false;
     RecentOutput recent_output;
+    CopiedEvents events;
   } seen_;
   std::vector<std::uint32_t> reached_goals_;  // These index ServerSpec::coverage, for one answer.
   // These are names or addresses, from the last list of an answer.

@@ -206,7 +206,8 @@ bool check_number_of_goals(const ServerSpec& spec, Reader& r) {
 }
 
 bool is_path_on_node(const std::string& path) {
-  return !path.empty() && is_text(path) && ("/" + path + "/").find("/../") == std::string::npos;
+  return !path.empty() && visible(path) == path &&
+         ("/" + path + "/").find("/../") == std::string::npos;
 }
 
 bool check_versions(const ServerSpec& spec, Reader& r) {

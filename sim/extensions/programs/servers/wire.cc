@@ -86,8 +86,12 @@ std::optional<HttpMessage> take_http(std::string& bytes, bool has_ended, bool la
   parser.skip(lacks_body);
   boost::beast::error_code error;
   std::string_view rest = bytes;
-  while (!error && !rest.empty() && !parser.is_done())
-    rest.remove_prefix(parser.put(boost::asio::buffer(rest.data(), rest.size()), error));
+  try {
+    while (!error && !rest.empty() && !parser.is_done())
+      rest.remove_prefix(parser.put(boost::asio::buffer(rest.data(), rest.size()), error));
+  } catch (const std::length_error&) {  // Beast holds at most 64 KiB in one field.
+    error = http::error::header_limit;
+  }
   if (!error && has_ended && parser.is_header_done() && parser.need_eof() && !parser.is_done())
     parser.put_eof(error);
   HttpMessage message;

@@ -145,6 +145,7 @@ class WireClient final : public DivertedClient {
     std::string text;
     bool is_error = false;
     bool keeps_alive = true;
+    bool is_open = false;  // The status says that the outcome is unknown, whatever a pattern finds.
   };
 
   const OperationSpec& operation_of(const Connection& connection) const {
@@ -383,7 +384,7 @@ class WireClient final : public DivertedClient {
       const bool is_open = (message->status == 202 || message->status == 207) &&
                            operation != Operation::read && operation != Operation::work;
       return Reply{std::to_string(message->status) + ' ' + message->body,
-                   message->status / 100 != 2 || is_open, message->keeps_alive};
+                   message->status / 100 != 2 || is_open, message->keeps_alive, is_open};
     }
     for (; const auto reply = take_resp(connection.end.unread); --connection.replies_to_skip) {
       if (connection.replies_to_skip == 0) return Reply{reply->text, reply->is_error};
@@ -435,6 +436,7 @@ class WireClient final : public DivertedClient {
   Response judge(const Connection& connection, const std::optional<Reply>& reply) const {
     const Command& command = connection.end.header.request.command;
     const OperationSpec& operation = operation_of(connection);
+    if (reply && reply->is_open) return {Outcome::unknown, 0, {}};
     const bool is_absent = reply && operation.absent.search(reply->text);
     // An error that `absent` knows, such as a 404, is a result even if `failed` matches it too.
     const bool is_refusal = reply && spec_.failed.search(reply->text);

@@ -37,5 +37,5 @@ while True:
         others = [node for node in body["node_ids"] if node != me]
     elements.update([body["element"]] if body["type"] == "add" else body.get("elements", []))
     if "msg_id" in body:
-        send(message["src"], type=body["type"] + "_ok", in_reply_to=body["msg_id"],
-             value=sorted(elements))
+        result = {"value": sorted(elements)} if body["type"] == "read" else {}
+        send(message["src"], type=body["type"] + "_ok", in_reply_to=body["msg_id"], **result)

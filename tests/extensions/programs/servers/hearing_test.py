@@ -1,6 +1,7 @@
 """Ballast hears what a server says, at its time and once, and notices its end."""
 import json
 import os
+import shlex
 from unittest import mock
 
 import pytest
@@ -35,6 +36,11 @@ class Lines(ServerCase):
         twice = "echo billed job 1 | tee -a /var/log/a.log"
         for lines, code in [([twice], 0),
                             ([twice + " /var/log/b.log"], 0),
+                            (["echo billed job 1", "date +'%T billed job 1' >/var/log/a.log"], 0),
+                            (["echo billed job 1", "logger -u /dev/log billed job 1"], 0),
+                            (["(echo billed job 1 >/var/log/b.log; echo billed job 1) | "
+                              "tee /var/log/a.log"], 0),
+                            ([f"(echo billed job 1 >/var/log/{n}.log)" for n in "ab"], 1),
                             ([twice, twice], 1),
                             (["echo billed job 1", "echo billed job 1"], 1)]:
             with self.subTest(lines):
@@ -51,14 +57,16 @@ class Lines(ServerCase):
 
 class Ends(ServerCase):
     def test_a_crash_behind_a_script_is_the_end_of_the_server(self):
-        crash = "import signal; signal.signal(14, lambda *_: os.abort()); signal.alarm(1)"
-        for command in (f'sh -c "{PYTHON} main.py; sleep 99"',
-                        f'sh -c "{PYTHON} main.py & sleep 99"'):
+        for end, script in [("os.abort()", "{}; sleep 99"), ("os.abort()", "{} & sleep 99"),
+                            ("1 / 0", "{}; sleep 99"), ("1 / 0", "timeout 99 {}; sleep 99")]:
+            crash = f"import signal; signal.signal(14, lambda *_: {end}); signal.alarm(1)"
+            command = shlex.join(["sh", "-c", script.format(f"{PYTHON} main.py")])
             self.play(store(before=crash, server=command), 1)
             self.require_violation("assertion", code="program_ended")
 
     def test_the_crash_of_a_worker_is_left_to_its_parent(self):
-        self.play(store(before="os.fork() or (time.sleep(1), os.abort())"), 0)
+        worker = "os.fork() or (create_server(('', 81)), time.sleep(1), os.abort())"
+        self.play(store(before=worker), 0)
 
 
 class Clocks(ServerCase):
@@ -75,9 +83,11 @@ class Clocks(ServerCase):
 class Names(ServerCase):
     def test_a_replay_has_the_path_of_the_run(self):
         group = shell("sleep 1; echo $PATH; echo PANIC", never_logs={"panic": "PANIC"})
-        (self.folder / "mine").mkdir()
-        with mock.patch.dict(os.environ, PATH="/usr/bin:/bin"):
+        for name in "mine", "gone":
+            (self.folder / name).mkdir()
+        with mock.patch.dict(os.environ, PATH=f"/usr/bin:/bin:{self.folder}/gone"):
             self.play(alone(group), 1)
+        (self.folder / "gone").rmdir()
         with mock.patch.dict(os.environ, PATH=f"{self.folder}/mine:/usr/bin:/bin"):
             self.assertTrue(self.command_json("replay out --allow-programs", 0)["reproduced"])
 

@@ -245,6 +245,7 @@ void release_parent(void);
 // These tell whether the caller is the server itself, whose crash ends the node.
 void note_listening(void);
 void note_program(const char* path);
+bool is_tee(void);
 // These serve runner_detach and runner_kill_session.
 long detach_from_server(void);
 long kill_session(int session);

@@ -41,8 +41,10 @@ static const Kind standard_error = {
 // --- A server ------------------------------------------------------------------------------------
 
 long write_syslog(const struct msghdr* message) {
-  const long written = gather(message->msg_iov, message->msg_iovlen);
-  write_output("\n", 1);
+  enum { stream = -1 };
+  const long written =
+      forward_to_stream(control_command_output, stream, message->msg_iov, (int)message->msg_iovlen);
+  forward_to_stream(control_command_output, stream, &(struct iovec){"\n", 1}, 1);
   return written;
 }
 
@@ -75,7 +77,8 @@ static long write_log(int descriptor, const struct iovec* parts, int count) {
   const long long file = descriptors[descriptor].number;
   if (file == 0) return write_text(descriptor, parts, count);
   note_written_text(parts, count);
-  return forward_to_stream(control_command_output, -(guest_pid * files_per_process + file), parts,
+  const long long writer = is_tee() ? 0 : guest_pid;
+  return forward_to_stream(control_command_output, -(writer * files_per_process + file), parts,
                            count);
 }
 
@@ -96,7 +99,7 @@ long open_log_file(const char* path) {
   const long file = adopt(KERNEL(dup, output_descriptor), &server_log);
   uint64_t hash = 0;
   for (; *path != 0; ++path) hash = hash * 31 + (unsigned char)*path;
-  if (file >= 0) descriptors[file].number = 1 + (int)(hash % (files_per_process - 1));
+  if (file >= 0) descriptors[file].number = 2 + (int)(hash % (files_per_process - 2));
   return file;
 }
 

@@ -15,7 +15,9 @@ typedef struct {
   bool holds_parent;  // from vfork until it calls exec or ends
   bool is_alive;
   bool is_detached;  // See runner_detach.
-  bool is_shell, has_listened;
+  bool is_shell, is_tee;
+  bool has_listened;      // So has a child of it that has failed.
+  bool was_told_to_end;   // Another process has sent it SIGTERM or the like.
   bool is_below_program;  // Another program than a shell has started it, and may start it again.
   int status;
   Nanoseconds started_at;
@@ -338,16 +340,28 @@ void note_program(const char* path) {
   while (name > path && name[-1] != '/') --name;
   self->is_shell = false;
   for (size_t i = 0; i < COUNT(shells); ++i) self->is_shell |= compare(name, shells[i]) == 0;
+  self->is_tee = compare(name, "tee") == 0;
 }
 
-// The server is what listens, what only scripts have started, and a daemon that has left its
-// parent. Its workers are not, because it may replace them. A crash is one of the signals of a bug.
+bool is_tee(void) { return self->is_tee; }
+
+// A process crashes by one of the signals of a bug. One that has listened also does so by an exit
+// code that nobody has asked for, as after a panic or an uncaught exception.
+static bool is_crash(int status) {
+  if (!WIFSIGNALED(status)) return status != 0 && self->has_listened && !self->was_told_to_end;
+  const int signal = WTERMSIG(status);
+  return signal == SIGSEGV || signal == SIGABRT || signal == SIGBUS || signal == SIGILL ||
+         signal == SIGFPE || signal == SIGTRAP || signal == SIGSYS;
+}
+
+// The server is what only scripts have started, and a daemon that has left its parent. Any other
+// process is left to its parent, which may replace it, or else fails in its place.
 static bool is_crash_of_server(int status) {
-  const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
-  const bool is_crash = signal == SIGSEGV || signal == SIGABRT || signal == SIGBUS ||
-                        signal == SIGILL || signal == SIGFPE;
-  return is_crash && simulator.is_server && !self->is_detached &&
-         (self->has_listened || !self->is_below_program || self->parent == 0);
+  if (!simulator.is_server || self->is_detached || !is_crash(status)) return false;
+  if (!self->is_below_program || self->parent == 0) return true;
+  Process* const parent = find_process(self->parent);
+  if (parent != NULL) parent->has_listened |= self->has_listened;
+  return false;
 }
 
 // The simulator watches the first process. If that has only started a daemon, it stays, and ends as
@@ -403,6 +417,7 @@ long signal_process(int id, int signal, SignalCause cause) {
   const uint64_t bit = signal == 0 ? 0 : (uint64_t)1 << (signal - 1);
   if ((process->signals & bit) == 0) process->causes[signal] = cause;
   process->signals |= bit;
+  process->was_told_to_end |= signal == SIGTERM || signal == SIGINT || signal == SIGQUIT;
   process->deadline = now;
   return 0;
 }
