@@ -1,10 +1,13 @@
 """Histories judged on the command line: verdicts, exit codes, mistakes, reports."""
 import json
+import random
+
+import pytest
 
 from commands import Case
 from golden import check_golden
 from notes import notes_in, require_note
-from simulator import ROOT, refusal, require_error
+from simulator import ROOT, ballast, refusal, require_error
 
 
 def lines(*operations):
@@ -354,3 +357,19 @@ class Check(Case):
     def test_the_history_of_a_run(self):
         self.ballast("run", self.small, "--out", "run")
         self.ballast("check", "run", "--model", "cas-register")
+
+
+@pytest.mark.area
+def test_a_search_ends_with_its_budget(folder):
+    """Each of 200 operations without an answer may have taken effect at any time."""
+    chance, lines = random.Random(1), []
+    for process in range(200):
+        call = ({"f": "write", "value": process % 23} if process % 2
+                else {"f": "cas", "value": [chance.randrange(23), chance.randrange(23)]})
+        lines += [{"process": process, "type": each, **call} for each in ("invoke", "info")]
+    for _ in range(150):
+        lines += [{"process": 999, "type": "invoke", "f": "read", "value": None},
+                  {"process": 999, "type": "ok", "f": "read", "value": chance.randrange(23)}]
+    (folder / "h.jsonl").write_text("".join(json.dumps(line) + "\n" for line in lines))
+    done = ballast("check", "h.jsonl", "--model", "cas-register", "--json", code=2)
+    require_note(json.loads(done.stdout), "search_budget_spent")

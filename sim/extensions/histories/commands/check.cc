@@ -9,6 +9,7 @@
 #include "sim/extensions/histories/workers.h"
 #include "sim/output/files/output.h"
 #include "sim/output/page/page.h"
+#include "sim/scenario/checks.h"
 
 namespace ballast {
 namespace {
@@ -33,6 +34,21 @@ class WallClockDeadline final : public history::Deadline {
   std::optional<Duration> limit_;
   Clock::time_point begin_ = Clock::now();
 };
+
+// Without a time limit, the search of each object has the budget of a run, beyond what a long
+// history needs anyway.
+std::uint64_t search_budget(const CheckCommand& command, const history::History& read) {
+  constexpr std::uint64_t steps_per_operation = 4;
+  return command.limit ? 0 : Linearizable{}.budget + steps_per_operation * read.operations.size();
+}
+
+std::vector<Note> notes_on_budget(history::Holds answer, std::uint64_t spent,
+                                  std::uint64_t budget) {
+  if (answer != history::Holds::unknown || budget == 0 || spent < budget) return {};
+  return {{"search_budget_spent",
+           formatted("the search has spent its budget of {} steps; --for 10m goes on for that long",
+                     with_commas(budget))}};
+}
 
 // Checks until the wall-clock deadline. Unfinished objects stay unknown.
 void judge_until(history::LinearizabilityCheck& check, const CheckCommand& command) {
@@ -76,7 +92,8 @@ std::string hint(const std::string& initial) {
 
 CheckReport report_linearizable(const CheckCommand& command, const history::History& read,
                                 history::Page& page) {
-  history::LinearizabilityCheck check(read, command.read.model, {command.bytes, 0});
+  const std::uint64_t budget = search_budget(command, read);
+  history::LinearizabilityCheck check(read, command.read.model, {command.bytes, budget});
   judge_until(check, command);
   const auto answer = static_cast<history::Holds>(check.answer());
   history::Judgement judgement = history::judge(read, command.read.model, check, max_explained);
@@ -88,13 +105,14 @@ CheckReport report_linearizable(const CheckCommand& command, const history::Hist
     });
   }
   add_to(page, judgement);
-  return {answer, check_result(as_text(judgement) + hint(judgement.initial), as_data(judgement))};
+  return {answer, check_result(as_text(judgement) + hint(judgement.initial), as_data(judgement),
+                               notes_on_budget(answer, check.nodes(), budget))};
 }
 
 CheckReport report_weaker(const CheckCommand& command, const history::WantedConsistency& wanted,
                           const history::History& read, history::Page& page) {
   const WallClockDeadline deadline(command.limit);
-  const history::SearchLimits limits{command.bytes, 0, &deadline};
+  const history::SearchLimits limits{command.bytes, search_budget(command, read), &deadline};
   const auto judge = [&](const history::History& one) {
     return history::judge_consistency(one, command.read.model, wanted, limits);
   };
@@ -105,6 +123,8 @@ CheckReport report_weaker(const CheckCommand& command, const history::WantedCons
     });
   }
   add_to(page, judgement);
+  judgement.verdict.notes.append_range(
+      notes_on_budget(judgement.verdict.answer, judgement.verdict.configurations, limits.nodes));
   return {judgement.verdict.answer, check_result(as_text(judgement) + hint(judgement.initial),
                                                  as_data(judgement), judgement.verdict.notes)};
 }

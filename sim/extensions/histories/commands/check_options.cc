@@ -218,7 +218,8 @@ CommandSpec check_spec() {
        choice_option<history::FailReading>(
            "--fail",
            "Meaning of a failed operation: it did not happen (default), or it was refused"),
-       {"--for", "TIME", "Time limit of the search, as in 30s; default none"},
+       {"--for", "TIME",
+        "Time limit of the search, as in 30s, in place of a run's budget of steps"},
        {"--memory", "SIZE", "Memory limit of the search; default 1GB"},
        {"-j,--jobs", "N", "Number of objects to check in parallel; default one per CPU"},
        {"--html", "FILE", "Write a page that shows the operations over time"},
