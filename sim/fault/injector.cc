@@ -254,7 +254,7 @@ void FaultInjector::retry_waiting_firings(World& world) {
     // Check the timeout first, so that the result does not depend on how often act() is called.
     if (waiting->since.ns <= expiry_cutoff_ns) {
       record_unfired(*waiting);
-      retire_ended_faults(last_fault_end_);
+      count_unended_faults(last_fault_end_);
     } else if (!may_have_target(*waiting, world) || !try_begin(*waiting, world)) {
       waiting->handshakes_seen = world.tcp().handshakes();
       if (kept_end != waiting) *kept_end = std::move(*waiting);
@@ -396,10 +396,15 @@ std::optional<Time> FaultInjector::healed_at() const {
   return last_fault_end_;
 }
 
-// Removes ended faults from active_. If fewer faults are left than before, `now` becomes the time
-// that healed_at() reports. A firing without effect passes last_fault_end_, which keeps that time.
-void FaultInjector::retire_ended_faults(Time now) {
-  std::erase_if(active_, [&](std::size_t index) { return applied_[index].ended; });
+void FaultInjector::retire(std::size_t applied_index, Time now) {
+  announce_end(applied_index, now);
+  if (applied_[applied_index].ended)
+    active_.erase(std::ranges::lower_bound(active_, applied_index));
+}
+
+// If fewer faults are left than before, `now` becomes the time that healed_at() reports. A firing
+// without effect passes last_fault_end_, which keeps that time.
+void FaultInjector::count_unended_faults(Time now) {
   const std::size_t unended = active_.size() + future_fault_count_;
   if (unended < active_or_future_count_) last_fault_end_ = now;
   active_or_future_count_ = unended;
@@ -466,7 +471,7 @@ bool FaultInjector::try_begin(WaitingFiring& waiting, World& world) {
          .fired = false,
          .why_suppressed = "as many nodes as \"bounded\" allows were damaged already"});
     count_firing(index);
-    retire_ended_faults(last_fault_end_);
+    count_unended_faults(last_fault_end_);
     return true;
   }
   count_firing(index);
@@ -508,10 +513,11 @@ void FaultInjector::apply(const Fault& fault, const Firing& firing, World& world
     schedule_step(saturating_add(world.now(), *wake_after), Step::wake, applied_index);
   schedule_dependents(firing, FaultBoundary::start, world.now());
   // A fault may end at once, and a restart also ends the crashes of its nodes.
-  for (const std::size_t index : active_) {
-    if (applied_[index].ended || applied_[index].is_undone) announce_end(index, world.now());
+  for (const std::size_t index :
+       fault.action.is<Restart>() ? active_ : std::vector{applied_index}) {
+    if (applied_[index].ended || applied_[index].is_undone) retire(index, world.now());
   }
-  retire_ended_faults(world.now());
+  count_unended_faults(world.now());
 }
 
 void FaultInjector::wake(std::size_t index, World& world) {
@@ -523,8 +529,8 @@ void FaultInjector::wake(std::size_t index, World& world) {
       action.visit([&](const auto& a) { return ballast::wake(a, context); });
   if (wake_after) schedule_step(saturating_add(world.now(), *wake_after), Step::wake, index);
   if (!applied_[index].ended) return;
-  announce_end(index, world.now());
-  retire_ended_faults(world.now());
+  retire(index, world.now());
+  count_unended_faults(world.now());
 }
 
 void FaultInjector::end(std::size_t index, World& world) {
@@ -534,8 +540,8 @@ void FaultInjector::end(std::size_t index, World& world) {
                        active_, index,   streams_[origins_[index].schedule_index]};
   const FaultAction action = applied_[index].action;
   action.visit([&](const auto& a) { ballast::end(a, context); });
-  announce_end(index, world.now());
-  retire_ended_faults(world.now());
+  retire(index, world.now());
+  count_unended_faults(world.now());
 }
 
 }  // namespace ballast

@@ -224,7 +224,8 @@ class FaultInjector {
   void end(std::size_t index, World& world);
   // Takes the next step of an active fault that acts repeatedly, such as a flapping link.
   void wake(std::size_t index, World& world);
-  void retire_ended_faults(Time now);
+  void retire(std::size_t applied_index, Time now);
+  void count_unended_faults(Time now);
   void begin_rollout(const Fault& fault, const Firing& firing);
   NodeId take_next_node(Rollout& rollout, const World& world);
   void stop_next_node(Rollout& rollout, World& world);
@@ -255,7 +256,7 @@ class FaultInjector {
   FactSet watched_facts_ = LeaderTimeline::interests();
   std::vector<AppliedFault> applied_;
   std::vector<Firing> origins_;             // origins_[i] is the firing that led to applied_[i].
-  std::vector<std::size_t> active_;         // These elements of applied_ have not ended.
+  std::vector<std::size_t> active_;         // These elements of applied_ have not ended; ascending.
   std::size_t future_fault_count_ = 0;      // Counts the entries of schedule_ that may still fire.
   std::size_t active_or_future_count_ = 0;  // Counts the active faults and the future ones.
   Time last_fault_end_;

@@ -17,6 +17,7 @@ namespace {
 
 // x * factor, or the greatest duration.
 Duration times(Duration x, const Ratio& factor) {
+  if (factor.numerator == factor.denominator) return x;
   const Wide product = static_cast<Wide>(x.ns) * factor.numerator / factor.denominator;
   const Wide most = static_cast<Wide>(Duration::max().ns);
   return {static_cast<std::int64_t>(std::min(product, most))};
@@ -147,12 +148,14 @@ struct Transit {
 
 LinkFaultId Network::impose(LinkSet links, Time now, LinkCondition condition) {
   // Conditions of the same kind and start time are distinguished by their order.
-  const auto twins = std::ranges::count_if(faults_, [&](const LinkFault& other) {
-    return other.since == now && other.condition && other.condition->index() == condition.index() &&
-           other.links.intersects(links);
-  });
+  std::uint64_t twins = 0;
+  for (const LinkFault& other : faults() | std::views::reverse) {
+    if (!other.condition) continue;
+    if (other.since != now) break;
+    twins += other.condition->index() == condition.index() && other.links.intersects(links);
+  }
   std::uint64_t identity = mix(static_cast<std::uint64_t>(now.ns));
-  identity = mix(mix(identity ^ condition.index()) + static_cast<std::uint64_t>(twins));
+  identity = mix(mix(identity ^ condition.index()) + twins);
   return add({{}, std::move(links), std::move(condition), now, identity});
 }
 
@@ -160,16 +163,33 @@ LinkFaultId Network::add(LinkFault fault) {
   fault.id = {++version_};
   cuts_ += !fault.condition;
   clogs_ += fault.is_clog();
-  return faults_.emplace_back(std::move(fault)).id;
+  tally(fault, 1);
+  return faults_.emplace_hint(faults_.end(), LinkFaultId(fault.id), std::move(fault))->first;
+}
+
+void Network::tally(const LinkFault& fault, std::int64_t change) {
+  auto own = std::ranges::find_if(tallies_, [&](const FaultTally& each) {
+    return each.links.digest() == fault.links.digest() &&
+           std::ranges::equal(each.links.blocks(), fault.links.blocks());
+  });
+  if (own == tallies_.end()) own = tallies_.insert(own, {fault.links});
+  (!fault.condition ? own->cuts : fault.is_clog() ? own->clogs : own->other_conditions) += change;
+  const auto* loss = fault.condition ? std::get_if<condition::Loss>(&*fault.condition) : nullptr;
+  if (loss != nullptr && !(loss->rate < Ratio{1, 1})) own->total_losses += change;
+  if (own->cuts + own->clogs + own->other_conditions == 0) tallies_.erase(own);
 }
 
 LinkFault Network::lift(LinkFaultId id, const LinkSet& rest) {
-  const auto found = std::ranges::lower_bound(faults_, id, {}, &LinkFault::id);
-  SIM_ASSERT(found != faults_.end() && found->id == id,
-             "a fault is lifted once, after it was imposed");
-  LinkFault before{id, std::exchange(found->links, rest), found->condition};
+  const auto found = faults_.find(id);
+  SIM_ASSERT(found != faults_.end(), "a fault is lifted once, after it was imposed");
+  LinkFault& fault = found->second;
+  tally(fault, -1);
+  LinkFault before{id, std::exchange(fault.links, rest), fault.condition};
   ++version_;
-  if (!rest.empty()) return before;
+  if (!rest.empty()) {
+    tally(fault, 1);
+    return before;
+  }
   cuts_ -= !before.condition;
   clogs_ -= before.is_clog();
   faults_.erase(found);
@@ -178,25 +198,27 @@ LinkFault Network::lift(LinkFaultId id, const LinkSet& rest) {
 
 // A condition leaves out a routed pair if it has one of its hops, because the messages meet it
 // there.
-bool Network::acts_on(const LinkFault& fault, NodeId from, NodeId to) const {
-  if (!fault.links.contains(from, to)) return false;
-  return !has_routes() || !fault.condition || is_edge(from, to) ||
-         !any_hop(from, to,
-                  [&](NodeId here, NodeId next) { return fault.links.contains(here, next); });
+bool Network::condition_acts_on(const LinkSet& links, NodeId from, NodeId to) const {
+  if (!links.contains(from, to)) return false;
+  return !has_routes() || is_edge(from, to) ||
+         !any_hop(from, to, [&](NodeId here, NodeId next) { return links.contains(here, next); });
 }
 
 Network::Harm Network::find_harm(NodeId from, NodeId to) const {
   Harm harm;
-  for (const LinkFault& fault : faults_) {
-    if (!acts_on(fault, from, to)) continue;
-    (!fault.condition ? harm.cut : fault.is_clog() ? harm.clogged : harm.impaired) = true;
+  for (const FaultTally& each : tallies_) {
+    harm.cut |= each.cuts > 0 && each.links.contains(from, to);
+    if (each.clogs + each.other_conditions == 0 || !condition_acts_on(each.links, from, to))
+      continue;
+    harm.clogged |= each.clogs > 0;
+    harm.impaired |= each.other_conditions > 0;
   }
   return harm;
 }
 
 std::uint64_t Network::bytes_held() const {
   std::uint64_t bytes = links_.size() * 80 + clogged_.size() * 80;
-  for (const LinkFault& fault : faults_)
+  for (const LinkFault& fault : faults())
     bytes += (2 + fault.links.blocks().size() + fault.states.size()) * 128;
   return bytes;
 }
@@ -233,8 +255,9 @@ void Network::impair(NodeId from, NodeId to, std::uint64_t number, Time now, std
   std::vector<Time> late;
   Time dequeued = now;
   const auto pass = [&](Transit& transit) {
-    for (LinkFault& fault : faults_) {
-      if (fault.condition && acts_on(fault, transit.from, transit.to)) transit.pass(fault, seed_);
+    for (auto& [id, fault] : faults_) {
+      if (fault.condition && condition_acts_on(fault.links, transit.from, transit.to))
+        transit.pass(fault, seed_);
     }
     dequeued = std::max(saturating_add(dequeued, transit.sending), now + transit.wait);
   };

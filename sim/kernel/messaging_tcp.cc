@@ -68,7 +68,7 @@ class Messaging::TcpHost final : public Tcp::Host {
       begin_event(path.from);
       Messaging::corrupt(context_, path.from, outgoing, write.message, write.damage);
     }
-    if (is_late) show(OccurrenceKind::held_up, path, write.message);
+    if (is_late) show(OccurrenceKind::held_up, path, write.message, outgoing.payload);
     if (outgoing.payload.type == Pools::request_type)
       context_.machine(path.to)
           .reply_connections[call_key(context_.pools, path.from, outgoing.payload)] =
@@ -78,7 +78,7 @@ class Messaging::TcpHost final : public Tcp::Host {
 
   void drop(Tcp::Path path, const Tcp::Write& write, DropReason reason) override {
     begin_event(path.from);
-    show(OccurrenceKind::held_up, path, write.message);
+    show(OccurrenceKind::held_up, path, write.message, write.payload);
     Messaging::drop(context_, path.from, path.to, write.payload, write.message, reason,
                     write.cause);
   }
@@ -110,7 +110,7 @@ class Messaging::TcpHost final : public Tcp::Host {
   void note_retransmission(Tcp::Path path) override {
     begin_event(path.from);
     ++context_.counters.retransmitted;
-    show(OccurrenceKind::retransmitted, path, 0);
+    show(OccurrenceKind::retransmitted, path, 0, {});
   }
 
   void note_backoff(Tcp::Path path, const Tcp::Write& write) override {
@@ -128,11 +128,12 @@ class Messaging::TcpHost final : public Tcp::Host {
     if (!std::exchange(has_event_, true))
       context_.begin_event(OccurrenceKind::retransmitted, node, 0);
   }
-  void show(OccurrenceKind what, Tcp::Path path, std::uint64_t message) {
+  void show(OccurrenceKind what, Tcp::Path path, std::uint64_t message, PayloadRef payload) {
     if (!context_.watched(what)) return;
     Occurrence seen = context_.occurrence(what, path.from, {});
     seen.peer = path.to;
     seen.message = message;
+    seen.payload = payload;
     context_.show(seen);
   }
   void hand_over(NodeId from, Outgoing outgoing, std::uint64_t message, EventId cause) {

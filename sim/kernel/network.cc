@@ -79,7 +79,7 @@ bool Network::route_has(bool Harm::* kind, NodeId from, NodeId to) const {
 
 LinkSet Network::severed_pairs() const {
   std::vector<LinkBlock> hops;
-  for (const LinkFault& fault : faults_) {
+  for (const LinkFault& fault : faults()) {
     if (!fault.condition)
       hops.insert(hops.end(), fault.links.blocks().begin(), fault.links.blocks().end());
   }
@@ -119,10 +119,8 @@ void Network::keep_order(Link& link, Time& arrival) {
 bool Network::delivers_nothing(NodeId from, NodeId to) const {
   if (is_cut(from, to) || is_clogged(from, to)) return true;
   const auto loses_all = [&](NodeId here, NodeId next) {
-    return std::ranges::any_of(faults_, [&](const LinkFault& fault) {
-      const auto* loss =
-          fault.condition ? std::get_if<condition::Loss>(&*fault.condition) : nullptr;
-      return loss != nullptr && !(loss->rate < Ratio{1, 1}) && acts_on(fault, here, next);
+    return std::ranges::any_of(tallies_, [&](const FaultTally& each) {
+      return each.total_losses > 0 && condition_acts_on(each.links, here, next);
     });
   };
   return loses_all(from, to) || any_hop(from, to, loses_all);

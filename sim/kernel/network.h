@@ -3,8 +3,10 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -48,8 +50,8 @@ struct Delivery {
 // A fault or a setting is one rule for a set of links. A link looks up the rules when a message
 // uses it, and remembers the result until they change.
 //
-// Invariants: the faults are ascending by id. A route has no loop. Arrivals on a fifo link are
-// strictly ascending.
+// Invariants: each fault is counted once in a tally. A route has no loop. Arrivals on a fifo link
+// are strictly ascending.
 class Network {
  public:
   Network() = default;
@@ -128,7 +130,7 @@ class Network {
   // Ends a fault, except on the links `rest`. Returns its former links and its condition.
   LinkFault lift(LinkFaultId id, const LinkSet& rest = {});
   // Those in force, oldest first.
-  const std::vector<LinkFault>& faults() const { return faults_; }
+  auto faults() const { return std::views::values(faults_); }
 
   // Whether any link on the route is cut, or clogged.
   bool is_cut(NodeId from, NodeId to) const { return cuts_ > 0 && route_has(&Harm::cut, from, to); }
@@ -201,6 +203,14 @@ class Network {
     bool is_edge = false;    // of the graph
     bool known_cut = false;  // to the routes
   };
+  // Counts the faults that have the same links. Thousands may overlap, but on few such sets.
+  struct FaultTally {
+    LinkSet links;
+    std::int64_t cuts = 0;
+    std::int64_t clogs = 0;
+    std::int64_t other_conditions = 0;
+    std::int64_t total_losses = 0;  // among those
+  };
   struct Announcement {
     Time due;
     NodeId from;
@@ -240,7 +250,8 @@ class Network {
   }
   void find_routes();
   LinkFaultId add(LinkFault fault);
-  bool acts_on(const LinkFault& fault, NodeId from, NodeId to) const;
+  void tally(const LinkFault& fault, std::int64_t change);
+  bool condition_acts_on(const LinkSet& links, NodeId from, NodeId to) const;
   Harm find_harm(NodeId from, NodeId to) const;
   Harm harm(NodeId from, NodeId to) const {
     const Link& known = link(from, to);
@@ -265,7 +276,8 @@ class Network {
   std::uint32_t nodes_ = 0;  // with the routers
   LinkProfiles profiles_;
   LinkTable<Link> links_;
-  std::vector<LinkFault> faults_;
+  std::map<LinkFaultId, LinkFault> faults_;
+  std::vector<FaultTally> tallies_;
   std::size_t cuts_ = 0;                 // among them
   std::size_t clogs_ = 0;                // likewise
   std::uint64_t version_ = 0;            // grows whenever the rules or the routes change

@@ -195,6 +195,9 @@ class World {
   std::vector<NodeMetric> metrics(NodeId node) const {
     return process(node).metrics(member_lists_[machine(node).member_list_index]);
   }
+  std::uint64_t queue_length(NodeId node) const {
+    return process(node).queue_length(member_lists_[machine(node).member_list_index]);
+  }
   bool is_up(NodeId node) const { return machine(node).is_up(); }
   bool is_paused(NodeId node) const { return machine(node).is_paused(); }
   Incarnation incarnation(NodeId node) const { return machine(node).incarnation(); }
