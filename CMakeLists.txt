@@ -183,6 +183,10 @@ target_link_libraries(ballast_simulator INTERFACE
   -Wl,--whole-archive ballast_archive -Wl,--no-whole-archive ballast_contract Threads::Threads
   ${ballast_yaml_link} ${ballast_graphml_link} ${ballast_re2_link})
 
+if(CMAKE_SYSTEM_NAME STREQUAL "Linux")
+  target_link_options(ballast_contract INTERFACE LINKER:--build-id)  # See build_digest().
+endif()
+
 add_library(ballast_main STATIC sim/cli/main.cc)
 target_link_libraries(ballast_main PRIVATE ballast_contract)
 

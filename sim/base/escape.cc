@@ -109,6 +109,7 @@ std::string visible(std::string_view text) {
 }
 
 std::string utf8(std::string_view text) {
+  if (std::ranges::all_of(text, [](unsigned char c) { return c < 0x80; })) return std::string(text);
   std::string out;
   for_each_character(text,
                      [&](const Character& c) { out += c.is_utf8 ? c.bytes : "\xEF\xBF\xBD"; });

@@ -20,6 +20,7 @@ class HashMap {
     const std::uint32_t at = place_of(key, digest(key));
     return at == HashIndex::none ? nullptr : &elements_[at].second;
   }
+  Value* find(const Key& key) { return const_cast<Value*>(std::as_const(*this).find(key)); }
   // The value of a key; inserts a default value if the key is missing.
   Value& operator[](const Key& key) {
     const std::uint64_t hash = digest(key);

@@ -16,9 +16,11 @@
 #include <utility>
 #include <vector>
 
-#include "sim/base/assert.h"
+#include "sim/base/hash_map.h"
 #include "sim/base/sentence.h"
+#include "sim/base/slab.h"
 #include "sim/explain/explanation.h"
+#include "sim/kernel/stream.h"
 #include "sim/measure/histogram.h"
 #include "sim/measure/period.h"
 #include "sim/run/explainer.h"
@@ -49,43 +51,47 @@ class SlowRequestMeter final : public Explainer, public RunListener {
   using Pauses = std::map<NodeId, std::vector<Period>>;
   // The trip of one message.
   struct Hop {
+    std::uint64_t message = 0;
     EventId sent_in;  // This step has sent the message.
     Time sent = Time::max();
     Time due = Time::max();  // It reaches the machine, but a busy process receives it only later.
     Time received = Time::max();
     NodeId receiver;
   };
+  static constexpr std::uint32_t none = HashIndex::none;
   // One copy of a request, and its answer.
   struct Attempt {
     RequestId request;
     RequestId parent;  // The sender works on this request. A proxy sends that very request.
     NodeId sender;
     ReturnPath path;
+    // These two are indexes into Trace::attempts, and link all copies of the request.
+    std::uint32_t first_copy = none;
+    std::uint32_t next_copy = none;
     Incarnation incarnation = {};  // The receiver was in this one.
     Hop there = {};
     Hop back = {};
     Duration queued = {};
+    EventId succeeded_in = {};  // This step has handled the answer, and that was a success.
   };
   // All that has been sent on behalf of one open request of a client.
   struct Trace {
-    RequestId request;
     Time began;
-    std::vector<Attempt> attempts = {};
-    // These two hold indexes into `attempts`. The key of a success is the step that has handled it.
-    std::multimap<RequestId, std::size_t> by_request = {};
-    std::map<EventId, std::size_t> successes = {};
-    std::map<RequestId, RequestId> parent_of_call = {};
-    std::vector<std::uint64_t> messages = {};
-  };
-  // A session has one open request at a time, but may send it in parts with successive numbers.
-  using Session = std::pair<NodeId, std::uint32_t>;
-  struct Transit {
-    Trace* trace = nullptr;
-    std::size_t attempt = 0;
-    bool is_answer = false;
-    Hop& hop() const {
-      return is_answer ? trace->attempts[attempt].back : trace->attempts[attempt].there;
+    std::vector<Attempt> attempts;
+    std::vector<RequestId> requests;  // These are the parts of the client's request, and the calls.
+
+    // Returns the first of the linked copies that passes the test, or null.
+    auto* find_copy(this auto& self, std::uint32_t first, const auto& test) {
+      while (first != none && !test(self.attempts[first])) first = self.attempts[first].next_copy;
+      return first == none ? nullptr : &self.attempts[first];
     }
+  };
+  // A request that belongs to an open trace.
+  struct Member {
+    std::uint32_t trace = 0;
+    RequestId parent;
+    std::uint32_t first_copy = none;
+    std::uint32_t last_copy = none;
   };
   // The sums of the requests whose latencies fall into one bucket of a Histogram.
   struct Bucket {
@@ -97,21 +103,22 @@ class SlowRequestMeter final : public Explainer, public RunListener {
   // The slowest requests are the top 1 %, and those that are as slow within the precision of a
   // Histogram.
   SlowRequests finish(const Scenario& scenario) const;
-  Trace* trace_of(const RequestId& request);
-  void close(Session session);
+  void add_member(const RequestId& request, std::uint32_t trace, const RequestId& parent);
+  bool may_be_among_slowest(Duration latency, Time now);
   void see_pause_change(const Occurrence& seen, const World& world);
   void see_fact(const Occurrence& seen);
+  void see_return(const Returned& returned, const Occurrence& seen);
   void see_request_sent(const Occurrence& seen, const World& world);
   void see_answer_sent(const Occurrence& seen, const World& world);
-  void begin_transit(const Occurrence& seen, const Transit& transit);
-  void see_received(const Occurrence& seen, const World& world);
+  static Hop hop_of(const Occurrence& sent);
+  void see_arrival(const Occurrence& seen, const World& world);
 
-  std::map<Session, Trace> traces_;
-  std::map<RequestId, Trace*> calls_;
-  std::map<std::uint64_t, Transit> in_transit_;  // The key is the number of the message.
-  std::map<std::uint64_t, Bucket> buckets_;      // The key is the bucket's first nanosecond.
+  Slab<Trace> traces_;
+  HashMap<RequestId, Member> members_;
+  std::map<std::uint64_t, Bucket> buckets_;  // The key is the bucket's first nanosecond.
   Pauses pauses_;
-  std::uint64_t successes_ = 0;
+  Histogram latencies_;  // of all successes
+  std::uint64_t least_walked_ns_ = 0;
 };
 
 namespace {
@@ -130,7 +137,11 @@ std::string setting_behind(TimeSpent spent, const std::string& place, const Scen
 class SlowRequestMeter::Walk {
  public:
   Walk(const Trace& trace, const Pauses& pauses, Time end, Bucket& sums)
-      : trace_(trace), pauses_(pauses), now_(end), sums_(sums) {}
+      : trace_(trace), pauses_(pauses), now_(end), sums_(sums) {
+    for (const Attempt& each : trace.attempts) {
+      if (each.succeeded_in) successes_[each.succeeded_in] = &each;
+    }
+  }
 
   // Explains the time for which a node has held a request, from `since` until the step that has
   // answered it. For the client, `request` is null.
@@ -193,18 +204,17 @@ class SlowRequestMeter::Walk {
   }
 
   const Attempt* success_handled_in(EventId step) const {
-    const auto found = trace_.successes.find(step);
-    return found == trace_.successes.end() ? nullptr : &trace_.attempts[found->second];
+    const auto found = successes_.find(step);
+    return found == successes_.end() ? nullptr : found->second;
   }
 
   // Returns the copy that the attempt's sender had last received, or null.
   const Attempt* forwarded_from(const Attempt& attempt) const {
     const Attempt* latest = nullptr;
-    const auto [first, last] = trace_.by_request.equal_range(attempt.request);
-    for (auto at = first; at != last && &trace_.attempts[at->second] != &attempt; ++at) {
-      const Attempt& each = trace_.attempts[at->second];
-      if (each.there.receiver == attempt.sender && each.there.received <= attempt.there.sent)
-        latest = &each;
+    for (const Attempt* each = &trace_.attempts[attempt.first_copy]; each != &attempt;
+         each = &trace_.attempts[each->next_copy]) {
+      if (each->there.receiver == attempt.sender && each->there.received <= attempt.there.sent)
+        latest = each;
     }
     return latest;
   }
@@ -219,17 +229,15 @@ class SlowRequestMeter::Walk {
   // A proxy may hold two copies of a request at once, and tells them apart by their tickets.
   const Attempt& first_attempt_like(const Attempt& sent, Time since) const {
     const bool is_own_request = sent.request.client == sent.sender;
-    const auto [first, last] = trace_.by_request.equal_range(sent.request);
-    for (auto at = first; at != last; ++at) {
-      const Attempt& each = trace_.attempts[at->second];
-      if (each.sender == sent.sender && each.there.sent >= since &&
-          (is_own_request || each.path == sent.path))
-        return each;
-    }
-    return sent;
+    const Attempt* first = trace_.find_copy(sent.first_copy, [&](const Attempt& each) {
+      return each.sender == sent.sender && each.there.sent >= since &&
+             (is_own_request || each.path == sent.path);
+    });
+    return first != nullptr ? *first : sent;
   }
 
   const Trace& trace_;
+  std::map<EventId, const Attempt*> successes_;
   const Pauses& pauses_;
   Time now_;
   Bucket& sums_;
@@ -248,11 +256,8 @@ bool SlowRequestMeter::is_wanted(const RunView& run) {
 void SlowRequestMeter::see(const Occurrence& seen, const World& world) {
   if (seen.what == OccurrenceKind::stated) return see_fact(seen);
   if ((mask_of(seen.what) & pause_changes) != 0) return see_pause_change(seen, world);
-  if (seen.what == OccurrenceKind::held_up) {
-    const auto transit = in_transit_.find(seen.message);
-    if (transit != in_transit_.end()) transit->second.hop().due = seen.at;
-  } else if (seen.what == OccurrenceKind::received) {
-    see_received(seen, world);
+  if (seen.what != OccurrenceKind::sent) {
+    see_arrival(seen, world);
   } else if (seen.payload.type == Pools::request_type) {
     see_request_sent(seen, world);
   } else if (seen.payload.type == Pools::answer_type) {
@@ -269,55 +274,76 @@ void SlowRequestMeter::see_pause_change(const Occurrence& seen, const World& wor
   if (was_frozen && !is_frozen) own.back().to = seen.at;
 }
 
-// Returns null if the client's request has ended.
-SlowRequestMeter::Trace* SlowRequestMeter::trace_of(const RequestId& request) {
-  if (const auto call = calls_.find(request); call != calls_.end()) return call->second;
-  const auto own = traces_.find({request.client, request.session});
-  const bool is_open = own != traces_.end() && request.sequence >= own->second.request.sequence;
-  return is_open ? &own->second : nullptr;
-}
-
-void SlowRequestMeter::close(Session session) {
-  const auto closed = traces_.extract(session);
-  if (!closed) return;
-  for (const auto& [call, parent] : closed.mapped().parent_of_call) calls_.erase(call);
-  for (const std::uint64_t message : closed.mapped().messages) in_transit_.erase(message);
+void SlowRequestMeter::add_member(const RequestId& request, std::uint32_t trace,
+                                  const RequestId& parent) {
+  members_[request] = {trace, parent};
+  traces_[trace].requests.push_back(request);
 }
 
 void SlowRequestMeter::see_fact(const Occurrence& seen) {
   if (const auto* invoked = seen.fact->get_if<Invoked>()) {
-    const Session session{invoked->request.client, invoked->request.session};
-    close(session);
-    traces_[session] = {invoked->request, seen.at};
+    const std::uint32_t trace = traces_.acquire();
+    traces_[trace].began = seen.at;
+    // The parts of a request have successive numbers.
+    RequestId part = invoked->request;
+    for (std::uint32_t i = 0; i < run_.scenario.workload->fan_out; ++i, ++part.sequence)
+      add_member(part, trace, part);
   } else if (const auto* called = seen.fact->get_if<Called>()) {
-    Trace* trace = trace_of(called->parent);
-    if (trace != nullptr && calls_.try_emplace(called->request, trace).second)
-      trace->parent_of_call[called->request] = called->parent;
+    const Member* parent = members_.find(called->parent);
+    if (parent != nullptr && members_.find(called->request) == nullptr)
+      add_member(called->request, parent->trace, called->parent);
   } else if (const auto* returned = seen.fact->get_if<Returned>()) {
-    const Trace* trace = trace_of(returned->request);
-    if (trace != nullptr && returned->outcome == Completion::ok &&
-        trace->began >= run_.scenario.measured_from()) {
-      Bucket& sums = buckets_[Histogram::bucket_around(seen.at - trace->began).first];
-      ++sums.count;
-      ++successes_;
-      Walk(*trace, pauses_, seen.at, sums)
-          .explain_stay(seen.node, nullptr, trace->began, seen.cause, {});
-    }
-    close({returned->request.client, returned->request.session});
+    see_return(*returned, seen);
   }
+}
+
+void SlowRequestMeter::see_return(const Returned& returned, const Occurrence& seen) {
+  const Member* own = members_.find(returned.request);
+  if (own == nullptr) return;
+  Trace& trace = traces_[own->trace];
+  traces_.release(own->trace);
+  if (returned.outcome == Completion::ok && trace.began >= run_.scenario.measured_from() &&
+      may_be_among_slowest(seen.at - trace.began, seen.at)) {
+    Bucket& sums = buckets_[Histogram::bucket_around(seen.at - trace.began).first];
+    ++sums.count;
+    Walk(trace, pauses_, seen.at, sums)
+        .explain_stay(seen.node, nullptr, trace.began, seen.cause, {});
+  }
+  for (const RequestId& each : trace.requests) members_.take(each);
+  trace.requests.clear();
+  trace.attempts.clear();
+}
+
+// Counts a success. A walk is costly, so it is left out if enough slower requests have come: four
+// times as many as the slowest 1 % of the whole run will have at the rate so far.
+bool SlowRequestMeter::may_be_among_slowest(Duration latency, Time now) {
+  constexpr std::uint64_t successes_per_bound = 1024, walked_one_in = 25;
+  latencies_.record(latency);
+  if (latencies_.count() % successes_per_bound == 0) {
+    const auto passed = static_cast<std::uint64_t>(now.ns) + 1;
+    const std::uint64_t walked =
+        std::max(static_cast<std::uint64_t>(run_.scenario.length().ns), passed) / walked_one_in;
+    const Ratio skipped{passed - std::min(walked, passed), passed};
+    least_walked_ns_ = Histogram::bucket_around(latencies_.quantile(skipped)).first;
+  }
+  return static_cast<std::uint64_t>(latency.ns) >= least_walked_ns_;
 }
 
 void SlowRequestMeter::see_request_sent(const Occurrence& seen, const World& world) {
   const auto& requests = static_cast<const Pool<Request>&>(world.pools()[seen.payload]);
   const RequestId request = requests[seen.payload.slot].id;
-  Trace* trace = trace_of(request);
-  if (trace == nullptr) return;
-  const auto call = trace->parent_of_call.find(request);
-  const bool is_own_call = call != trace->parent_of_call.end() && request.client == seen.node;
-  trace->by_request.emplace(request, trace->attempts.size());
-  trace->attempts.push_back(
-      {request, is_own_call ? call->second : request, seen.node, requests.path(seen.payload.slot)});
-  begin_transit(seen, {trace, trace->attempts.size() - 1, /*is_answer=*/false});
+  Member* member = members_.find(request);
+  if (member == nullptr) return;
+  std::vector<Attempt>& attempts = traces_[member->trace].attempts;
+  const auto index = static_cast<std::uint32_t>(attempts.size());
+  (member->last_copy == none ? member->first_copy : attempts[member->last_copy].next_copy) = index;
+  member->last_copy = index;
+  attempts.push_back({.request = request,
+                      .parent = request.client == seen.node ? member->parent : request,
+                      .sender = seen.node,
+                      .path = requests.path(seen.payload.slot),
+                      .first_copy = member->first_copy,
+                      .there = hop_of(seen)});
 }
 
 // An answer belongs to a copy of its request that has arrived and is not answered yet. A store may
@@ -325,55 +351,63 @@ void SlowRequestMeter::see_request_sent(const Occurrence& seen, const World& wor
 // counts. Among equal copies, that is the one which the server has held for as long as it says.
 void SlowRequestMeter::see_answer_sent(const Occurrence& seen, const World& world) {
   const Answer& answer = world.pools().answers()[seen.payload.slot];
-  Trace* trace = trace_of(answer.request);
-  if (trace == nullptr) return;
+  const Member* member = members_.find(answer.request);
+  if (member == nullptr) return;
   const ReturnPath path = world.pools().path_of(seen.payload);
-  const auto mismatch = [&](std::size_t index) {
-    const Attempt& each = trace->attempts[index];
+  const auto mismatch = [&](const Attempt& each) {
     const Duration error = answer.header.held - (seen.at - each.there.received);
     return std::tuple(each.there.receiver != seen.node, each.incarnation != seen.incarnation,
                       each.path != path, std::max(error, -error));
   };
-  std::optional<std::size_t> best;
-  const auto [first, last] = trace->by_request.equal_range(answer.request);
-  for (auto at = first; at != last; ++at) {
-    const Attempt& each = trace->attempts[at->second];
+  std::vector<Attempt>& attempts = traces_[member->trace].attempts;
+  Attempt* best = nullptr;
+  for (std::uint32_t at = member->first_copy; at != none; at = attempts[at].next_copy) {
+    Attempt& each = attempts[at];
     if (each.there.received > seen.at || each.back.receiver) continue;
-    if (!best || mismatch(at->second) < mismatch(*best)) best = at->second;
+    if (best == nullptr || mismatch(each) < mismatch(*best)) best = &each;
   }
-  if (!best) return;
-  trace->attempts[*best].queued = answer.header.queued;
-  begin_transit(seen, {trace, *best, /*is_answer=*/true});
+  if (best == nullptr) return;
+  best->queued = answer.header.queued;
+  best->back = hop_of(seen);
 }
 
-void SlowRequestMeter::begin_transit(const Occurrence& seen, const Transit& transit) {
-  const std::span arrivals = std::span(seen.delivery->at).first(seen.delivery->arrivals);
-  transit.hop() = {.sent_in = seen.cause,
-                   .sent = seen.at,
-                   .due = arrivals.empty() ? Time::max() : std::ranges::min(arrivals),
-                   .receiver = seen.peer};
-  transit.trace->messages.push_back(seen.message);
-  in_transit_[seen.message] = transit;
+SlowRequestMeter::Hop SlowRequestMeter::hop_of(const Occurrence& sent) {
+  const std::span arrivals = std::span(sent.delivery->at).first(sent.delivery->arrivals);
+  return {.message = sent.message,
+          .sent_in = sent.cause,
+          .sent = sent.at,
+          .due = arrivals.empty() ? Time::max() : std::ranges::min(arrivals),
+          .receiver = sent.peer};
 }
 
-void SlowRequestMeter::see_received(const Occurrence& seen, const World& world) {
-  if (seen.payload.type > Pools::answer_type) return;
-  const auto arrived = in_transit_.extract(seen.message);
-  if (!arrived) return;
-  const Transit& transit = arrived.mapped();
-  transit.hop().received = seen.at;
-  if (!transit.is_answer) {
-    transit.trace->attempts[transit.attempt].incarnation = seen.incarnation;
-  } else if (world.pools().answers()[seen.payload.slot].response.outcome == Outcome::ok) {
-    transit.trace->successes[seen.event] = transit.attempt;
+// Takes the first arrival of a message at its process, or at a machine that has to hold it up.
+void SlowRequestMeter::see_arrival(const Occurrence& seen, const World& world) {
+  const Answer* answer = seen.payload.type == Pools::answer_type
+                             ? &world.pools().answers()[seen.payload.slot]
+                             : nullptr;
+  if (answer == nullptr && seen.payload.type != Pools::request_type) return;
+  const Member* member = members_.find(
+      answer != nullptr ? answer->request : payload_as<Request>(world.pools(), seen.payload)->id);
+  if (member == nullptr) return;
+  Hop Attempt::* const way = answer != nullptr ? &Attempt::back : &Attempt::there;
+  Attempt* attempt = traces_[member->trace].find_copy(
+      member->first_copy, [&](const Attempt& each) { return (each.*way).message == seen.message; });
+  if (attempt == nullptr || (attempt->*way).received != Time::max()) return;
+  if (seen.what == OccurrenceKind::held_up) {
+    (attempt->*way).due = seen.at;
+    return;
   }
+  (attempt->*way).received = seen.at;
+  if (answer == nullptr) attempt->incarnation = seen.incarnation;
+  if (answer != nullptr && answer->response.outcome == Outcome::ok)
+    attempt->succeeded_in = seen.event;
 }
 
 SlowRequests SlowRequestMeter::finish(const Scenario& scenario) const {
   SlowRequests slowest;
   std::map<std::pair<TimeSpent, NodeId>, Wide> sums;
-  for (auto at = buckets_.rbegin(); slowest.count * 100 < successes_; ++at) {
-    SIM_ASSERT(at != buckets_.rend(), "each success is in a bucket");
+  for (auto at = buckets_.rbegin();
+       at != buckets_.rend() && slowest.count * 100 < latencies_.count(); ++at) {
     slowest.count += at->second.count;
     for (const auto& [part, nanoseconds] : at->second.nanoseconds) sums[part] += nanoseconds;
   }

@@ -1,6 +1,7 @@
 #include "sim/run/run_observer.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "sim/fault/following.h"
@@ -94,14 +95,16 @@ RunObserver::RunObserver(const RunObserver& original, FaultInjector& injector)
 
 void RunObserver::listen(RunListener& listener) {
   const OccurrenceMask requests = listener.wants_requests() ? mask_of(OccurrenceKind::received) : 0;
-  subscriptions_.push_back({&listener, listener.wants() | requests, listener.wanted_facts()});
-  subscribed_occurrences_ |= subscriptions_.back().occurrences;
+  for (OccurrenceMask left = listener.wants() | requests; left != 0; left &= left - 1)
+    listeners_[static_cast<std::size_t>(std::countr_zero(left))].push_back(&listener);
+  subscriptions_.push_back({&listener, listener.wanted_facts()});
   subscribed_facts_ |= subscriptions_.back().facts;
 }
 
 void RunObserver::stop_listening(const RunListener* listener) {
   std::erase_if(subscriptions_,
                 [&](const Subscription& each) { return each.listener == listener; });
+  for (std::vector<RunListener*>& each : listeners_) std::erase(each, listener);
 }
 
 OccurrenceMask RunObserver::wants() const {
@@ -114,7 +117,8 @@ OccurrenceMask RunObserver::wants() const {
       (watches_links_ ? connectivity_occurrences : 0) |
       (wants_messages_ || names_receivers_ ? mask_of(OccurrenceKind::received) : 0);
   for (const Subscription& each : subscriptions_) all |= each.listener->wants();
-  return all | (recorder_ != nullptr ? recorder_->wants() : 0);
+  recorded_occurrences_ = recorder_ != nullptr ? recorder_->wants() : 0;
+  return all | recorded_occurrences_;
 }
 
 // Queues the node, so that its state is compared with its reports after this event. Consecutive
@@ -184,14 +188,9 @@ OccurrenceMask RunObserver::wants() const {
 }
 
 void RunObserver::see(const Occurrence& seen, const World& world) {
-  if (recorder_ != nullptr && (recorder_->wants() & mask_of(seen.what)) != 0)
-    recorder_->see(seen, world);
+  if ((recorded_occurrences_ & mask_of(seen.what)) != 0) recorder_->see(seen, world);
   if (seen.what == OccurrenceKind::handled || seen.what == OccurrenceKind::impending) return;
-  if ((subscribed_occurrences_ & mask_of(seen.what)) != 0) {
-    for (const Subscription& each : subscriptions_) {
-      if ((each.occurrences & mask_of(seen.what)) != 0) each.listener->see(seen, world);
-    }
-  }
+  for (RunListener* each : listeners_[static_cast<std::size_t>(seen.what)]) each->see(seen, world);
   if (seen.what == OccurrenceKind::stated) {
     hear(seen, world);
   } else if ((trigger_only_occurrences & mask_of(seen.what)) == 0 &&

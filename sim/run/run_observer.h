@@ -2,6 +2,7 @@
 // injector, the metrics and the listeners.
 #pragma once
 
+#include <array>
 #include <optional>
 #include <vector>
 
@@ -89,7 +90,6 @@ class RunObserver final : public Observer {
  private:
   struct Subscription {
     RunListener* listener;
-    OccurrenceMask occurrences;
     FactSet facts;
   };
 
@@ -117,8 +117,10 @@ class RunObserver final : public Observer {
   HistoryRecorder history_;
   ClientMetrics metrics_;
   std::vector<Subscription> subscriptions_;
-  OccurrenceMask subscribed_occurrences_ = 0;  // This is the union over the subscriptions.
-  FactSet subscribed_facts_;                   // So is this.
+  // These list the subscriptions' listeners for each kind of occurrence.
+  std::array<std::vector<RunListener*>, 8 * sizeof(OccurrenceMask)> listeners_;
+  FactSet subscribed_facts_;  // This is the union over the subscriptions.
+  mutable OccurrenceMask recorded_occurrences_ = 0;
   WorkloadDriver* driver_ = nullptr;
 
   std::vector<std::size_t> group_of_;  // The index is the node's number.

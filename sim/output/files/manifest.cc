@@ -1,15 +1,12 @@
 #include "sim/output/files/manifest.h"
 
-#include <algorithm>
 #include <array>
 #include <chrono>
 #include <ctime>
 #include <fstream>
-#include <vector>
 
 #include "sim/base/describe.h"
 #include "sim/base/escape.h"
-#include "sim/base/fingerprint.h"
 #include "sim/base/json_writer.h"
 #include "sim/base/text.h"
 #include "sim/output/files/output.h"
@@ -35,17 +32,11 @@ std::string manifest_json(const std::string& command_line, std::uint64_t millise
   return utf8(text) + "\n";
 }
 
+// The linker has hashed the whole program into its build id, and put that behind the headers.
 std::string build_digest() {
-  std::ifstream program("/proc/self/exe", std::ios::binary);
-  std::vector<std::uint64_t> words(std::size_t{1} << 16);
-  Fingerprint all;
-  while (program) {
-    std::fill(words.begin(), words.end(), 0);
-    program.read(reinterpret_cast<char*>(words.data()),
-                 static_cast<std::streamsize>(words.size() * sizeof(std::uint64_t)));
-    all.fold(digest(words));
-  }
-  return to_hex(all.value());
+  std::string start(4096, '\0');
+  std::ifstream("/proc/self/exe", std::ios::binary).read(start.data(), std::ssize(start));
+  return to_hex(digest(start));
 }
 
 }  // namespace ballast

@@ -118,7 +118,8 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
 PageRun page_run_around(const Scenario& scenario, const RunDemands& demands, const Story* story,
                         EventId event, RecordingOptions options) {
   RecordCounter counter(options.trace, event, story != nullptr ? story->at : Time::max());
-  Recording first({.trace = options.trace, .trace_cap = options.trace_cap, .page = false});
+  Recording first(
+      {.trace = options.trace, .trace_cap = options.trace_cap, .page = false, .is_repeat = true});
   RecorderPair both(first, counter);
   run(scenario, demands, {.recorder = &both, .progress = options.progress});
   if (first.trace().left_out() > 0) {

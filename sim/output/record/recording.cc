@@ -30,6 +30,7 @@ TraceSelection first_records(std::uint64_t cap) { return {{{0, cap == 0 ? UINT64
 Recording::Recording(const RecordingOptions& options, std::ostream* history)
     : trace_cap_(options.trace_cap),
       stops_at_size_(options.trace_cap == 0 && !options.selection),
+      is_repeat_(options.is_repeat),
       trace_(options.trace, options.selection.value_or(first_records(options.trace_cap))),
       history_(history),
       has_history_cap_(options.trace != TraceLevel::none && options.trace != TraceLevel::full),
@@ -58,14 +59,22 @@ void Recording::see(const Occurrence& seen, const World& world) {
     const FieldText& fields = fields_.of(seen, world);
     if (is_packed) packed_.add_to_window(seen, world, fields);
     if (is_traced) trace_.see(seen, world, fields.json);
-    if (stops_at_size_ && trace_.bytes_kept() >= room_for_trace(history_bytes_))
-      trace_.keep_no_more();
+    if (stops_at_size_ && will_be_too_long(seen.at)) trace_.keep_no_more();
   } else {
     if (is_packed) packed_.add_to_outline(seen, world, fields_);
     if (is_traced) trace_.see(seen, world, {});
   }
   if ((EndpointLoad::wants() & kind) != 0) spread_.see(seen);
   if (seen.what == OccurrenceKind::logged) keep_log_line(seen, world);
+}
+
+// A repeat of the run chooses the records if they do not all fit. So once a sample shows that they
+// will be several times too many, writing more would be wasted.
+bool Recording::will_be_too_long(Time now) const {
+  constexpr std::uint64_t sample_share = 8, margin = 4;
+  const std::uint64_t room = room_for_trace(history_bytes_), kept = trace_.bytes_kept();
+  return kept >= room || (kept >= room / sample_share &&
+                          (now - Time{}) * (sample_share * margin) < scenario_->length());
 }
 
 // The records that this run has kept show how long a record is. Those around faults tend to be

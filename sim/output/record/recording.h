@@ -24,7 +24,8 @@ struct RecordingOptions {
   std::uint64_t trace_cap = 0;
   // Without a selection, the trace keeps its first records. An earlier run's survey gives one.
   std::optional<TraceSelection> selection = {};
-  bool page = true;                 // whether to pack the same records for report.html
+  bool page = true;        // whether to pack the same records for report.html
+  bool is_repeat = false;  // Only its records are needed, because the first run has the figures.
   RunListener* progress = nullptr;  // also hears the repeats of the run
 };
 
@@ -42,7 +43,7 @@ class Recording final : public Recorder {
     return trace_.wants() | EndpointLoad::wants() | packed_occurrences_ |
            mask_of(OccurrenceKind::logged);
   }
-  bool wants_tiers() const override { return true; }
+  bool wants_tiers() const override { return !is_repeat_; }
   bool wants_states() const override { return trace_.wants_states(); }
   bool wants_next_state() const override { return trace_.wants_next_state(); }
   // Below the level `full`, a large state is written only at some steps.
@@ -77,11 +78,13 @@ class Recording final : public Recorder {
     std::size_t events_to_skip = 0;
   };
 
+  bool will_be_too_long(Time now) const;
   std::string error_json(const RequestFailure& failure) const;
   void keep_log_line(const Occurrence& seen, const World& world);
 
   std::uint64_t trace_cap_;
   bool stops_at_size_;
+  bool is_repeat_;
   TraceSink trace_;
   FieldTexts fields_;
   std::map<std::string, std::string> logs_;
@@ -109,7 +112,7 @@ class RecorderPair final : public Recorder {
   RecorderPair(Recording& first, Recorder& second) : first_(first), second_(second) {}
 
   OccurrenceMask wants() const override { return first_.wants() | second_.wants(); }
-  bool wants_tiers() const override { return true; }
+  bool wants_tiers() const override { return first_.wants_tiers(); }
   bool wants_states() const override { return true; }
   void write_state(NodeId node, const Process& process, std::string& state) const override;
   void see(const Occurrence& seen, const World& world) override;

@@ -191,6 +191,20 @@ class Hosted final : public Process {
     if constexpr (!std::empty(P::metric_names)) return node_->metrics(members);
     return {};
   }
+  std::uint64_t queue_length([[maybe_unused]] std::span<const NodeId> members) const override {
+    if constexpr (requires { node_->queue_length(); }) {
+      return node_->queue_length();
+    } else {
+      std::uint64_t length = 0;
+      for (const NodeMetric& each : metrics(members))
+        length += each.name == queued_requests ? each.value : 0;
+      return length;
+    }
+  }
+  std::uint64_t priming_steps() const override {
+    if constexpr (requires { node_->priming_steps(); }) return node_->priming_steps();
+    return 0;
+  }
   void add_state_to(NormalisedState& shape) const override { shape.add(node_->state()); }
   std::string_view record_name(std::uint64_t index) const override {
     return name_of(journal_[index - dropped_]);

@@ -178,6 +178,10 @@ class Process {
   virtual void write_state(JsonWriter& w) const = 0;
   virtual Standing standing(std::string_view /*term_field*/) const { return {}; }
   virtual std::vector<NodeMetric> metrics(std::span<const NodeId> /*members*/) const { return {}; }
+  // Equals the metric queued_requests, or 0. A run may ask for it after each step.
+  virtual std::uint64_t queue_length(std::span<const NodeId> /*members*/) const { return 0; }
+  // Grows while the node fills its caches; see AlgorithmConfig::begin_settled().
+  virtual std::uint64_t priming_steps() const { return 0; }
   // Adds the visible state for livelock detection; see normalised_state.h.
   virtual void add_state_to(NormalisedState&) const {}
   // The record numbered `index` from 0, for traces.

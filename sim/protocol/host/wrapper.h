@@ -83,6 +83,10 @@ class ProcessWrapper : public Process {
   std::vector<NodeMetric> metrics(std::span<const NodeId> members) const override {
     return inner_->metrics(members);
   }
+  std::uint64_t queue_length(std::span<const NodeId> members) const override {
+    return inner_->queue_length(members);
+  }
+  std::uint64_t priming_steps() const override { return inner_->priming_steps(); }
   void add_state_to(NormalisedState& shape) const override { inner_->add_state_to(shape); }
   std::string_view write_kind(std::uint64_t index) const override {
     return inner_->write_kind(index);
