@@ -150,6 +150,18 @@ def draw_along(ax, lines, name, axis, everywhere):
     ax.set_ylabel(textwrap.fill(style.heading(name), 22))
 
 
+def ticks_that_fit(values: list[str], is_logarithmic: bool) -> list[str]:
+    """Leaves out each value whose label would touch that of the tick before it."""
+    panel_width_in_letters = 32
+    places = {text: math.log(number(text)) if is_logarithmic else number(text) for text in values}
+    letter = (places[values[-1]] - places[values[0]]) / panel_width_in_letters
+    ticks = values[:1]
+    for text in values[1:]:
+        if places[text] - places[ticks[-1]] >= letter * ((len(text) + len(ticks[-1])) / 2 + 1):
+            ticks.append(text)
+    return ticks
+
+
 def along(results, wanted, axis):
     """A panel for each metric. In small multiples, each metric has a row of panels."""
     cells = sorted(results.series, key=lambda s: number(s.values[axis]))
@@ -161,14 +173,15 @@ def along(results, wanted, axis):
     fig, axes = panels(len(pairs), 2.7, 3.6 if has_legend else 1.2,
                        columns=len(parts) if 1 < len(parts) <= 4 else None)
     style.title(fig, f"Metrics against {results.name_of(axis)}", results)
-    ticks = natural([s.values[axis] for s in cells])
-    ticks = ticks[::math.ceil(sum(len(tick) + 2 for tick in ticks) / 36)]
+    values = natural([s.values[axis] for s in cells])
+    is_logarithmic = number(values[-1]) >= 20 * number(values[0]) > 0
+    ticks = ticks_that_fit(values, is_logarithmic)
     for ax, (name, part) in zip(axes, pairs):
         everywhere = [s.metrics[name] for s in cells + results.baselines if name in s.metrics]
         multiples.draw_levels(ax, results, name)
         draw_along(ax, part.lines, name, axis, everywhere)
         ax.set(title=part.title, xlabel=results.name_of(axis))
-        if number(ticks[-1]) >= 20 * number(ticks[0]) > 0:
+        if is_logarithmic:
             ax.set_xscale("log")
             ax.minorticks_off()
         ax.set_xticks([number(tick) for tick in ticks], ticks)

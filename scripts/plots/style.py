@@ -129,7 +129,7 @@ def heading(metric):
     if re.fullmatch(r"mean|max|p[\d.]+", metric):
         return f"{metric} latency"
     return {"failed": "requests that failed", "open": "requests still open at the end",
-            "violated": "runs that violate a property",
+            "violated": "runs that broke",
             "throughput": "answers per second"}.get(metric, metric.replace("_", " "))
 
 
