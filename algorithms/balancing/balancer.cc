@@ -149,6 +149,9 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
       autoscale(step);
       break;
     case Timer::started:
+      if (const NodeId node = members_[step.timer_key() - 1].node;
+          std::ranges::contains(config_.remembering_members, node))
+        step.send(node, balancing::ScaledUp{});
       refresh_members(step);
       break;
     case Timer::poll:
@@ -246,6 +249,7 @@ void Balancer::on_answer(NodeId from, const Answer& answer, Step<Balancer>& step
     }
     retries_.budget().record_success();
     pending->response = response;
+    pending->header.failure = answer.header.failure;
     end_request(*pending, Ending::completed, step);
   } else if (response.outcome == Outcome::redirect) {
     pending->header.failure = answer.failure(from);
@@ -363,7 +367,6 @@ void Balancer::end_request(PendingRequest& pending, Ending ending, Step<Balancer
   if (ending == Ending::forwarded || ending == Ending::cancelled) return;
   SIM_ASSERT(good || pending.header.failure, "a request fails for a reason");
   pending.header.held = now_ - pending.arrived_at;
-  if (good) pending.header.failure = {};
   step.reply(pending.request.id, good ? pending.response : failure_response(pending, ending),
              pending.path, pending.header);
 }

@@ -163,6 +163,7 @@ class Balancer : public WithMutants<Balancer> {
   void on_connection_error(const ConnectionError& error, Step<Balancer>& step);
 
   State state() const;
+  std::uint64_t queue_length() const { return queued_requests_; }
   std::vector<NodeMetric> metrics(std::span<const NodeId> members) const;
 
  protected:

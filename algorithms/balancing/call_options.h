@@ -20,6 +20,7 @@ struct CallOptions : RetryOptions {
   Ratio probability{1, 1};
   std::uint32_t count = 1;
   bool parallel = false;
+  bool optional = false;
   std::optional<BreakerOptions> breaker;
 
   // connect() derives the next four fields from the rest of the scenario.
@@ -44,7 +45,7 @@ struct CallOptions : RetryOptions {
       field("operation", &CallOptions::operation,
             "What the call asks for; null for work, or for read if the callee is a store."),
       field("probability", &CallOptions::probability,
-            "The share of the requests that make this call, such as those that miss a cache.")
+            "The share of the requests that make this call.")
           .at_most(1),
       field("count", &CallOptions::count,
             "How often such a request makes the call, each time with the next key and at the next "
@@ -54,6 +55,9 @@ struct CallOptions : RetryOptions {
       field("parallel", &CallOptions::parallel,
             "Whether these calls begin together, along with those of neighbouring parallel "
             "entries. Otherwise each waits for the one before it."),
+      field("optional", &CallOptions::optional,
+            "Whether the request goes on if the call fails or its breaker is open. Its answer then "
+            "counts as degraded."),
       field("timeout", &CallOptions::timeout, "How long a call may take, retries included.")
           .at_least(1),
       field("per_try_timeout", &CallOptions::per_try_timeout,

@@ -53,7 +53,7 @@ std::uint32_t Caller::begin(const RequestId& request, std::uint64_t key, Time de
 
 std::optional<Caller::Result> Caller::take_result() {
   if (ended_jobs_.empty()) return std::nullopt;
-  const Result result{ended_jobs_.front(), jobs_[ended_jobs_.front()].failure};
+  const Result result{ended_jobs_.front(), jobs_[ended_jobs_.front()].end};
   ended_jobs_.pop();
   jobs_.release(result.job);
   return result;
@@ -77,24 +77,23 @@ void Caller::begin_next_stage(std::uint32_t job_number, Step<Endpoint>& step) {
       job.calls_begun = 0;
       ++job.dependency;
     }
-    if (!options.parallel) break;
+    if (!options.parallel && job.open_calls > 0) break;
   }
   if (job.open_calls == 0) ended_jobs_.push(job_number);
 }
 
 // --- Calls ---------------------------------------------------------------------------------------
 
-// Opens a call to the job's present dependency, or else fails the job.
+// Opens a call to the job's present dependency, or else counts it as failed.
 void Caller::begin_call(std::uint32_t job_number, Step<Endpoint>& step) {
   JobProgress& job = jobs_[job_number];
   Dependency& dependency = dependencies_[job.dependency];
   const Time now = step.monotonic();
-  if (now >= job.deadline) {
-    job.failure = {FailureCause::of(FailureReason::timeout), step.self()};
-  } else if (dependency.breaker && !dependency.breaker->admit(now)) {
-    job.failure = {dependency.breaker_open, step.self()};
-  }
-  if (job.failure) return;
+  const auto fail = [&](FailureCause cause) {
+    job.end.add({cause, step.self()}, dependency.options->optional);
+  };
+  if (now >= job.deadline) return fail(FailureCause::of(FailureReason::timeout));
+  if (dependency.breaker && !dependency.breaker->admit(now)) return fail(dependency.breaker_open);
   ++job.open_calls;
   ++dependency.open_calls;
   dependency.retries.budget().record_request();
@@ -135,7 +134,7 @@ void Caller::end_call(Call& call, bool succeeded, Step<Endpoint>& step) {
   step.cancel_timer(timer_of_call(call.slot));
   calls_.release(call.slot);
   JobProgress& job = jobs_[call.job];
-  if (!succeeded && !job.failure) job.failure = call.failure;
+  if (!succeeded) job.end.add(call.failure, dependency.options->optional);
   if (--job.open_calls == 0) begin_next_stage(call.job, step);
 }
 
@@ -230,6 +229,8 @@ void Caller::on_answer(NodeId from, const Answer& answer, Step<Endpoint>& step) 
   hang_up(*call, /*keeps_connection=*/true, step);
   step.observe(AttemptEnded{call->request.id, /*succeeded=*/true});
   dependency.retries.budget().record_success();
+  if (answer.header.failure)
+    jobs_[call->job].end.add(answer.header.failure, /*only_degrades=*/true);
   end_call(*call, /*succeeded=*/true, step);
 }
 

@@ -2,7 +2,7 @@
 //
 // A job goes through the list of calls in stages. A stage is one call, or all the calls of
 // neighbouring parallel entries. The next stage begins when all calls of the present one have
-// ended, and only if they have all succeeded.
+// ended, and only if they have all succeeded or are optional.
 //
 // A call is a new request, whose client is this node. It has one attempt at a time. When an attempt
 // times out, the caller hangs up, as an HTTP client does. The callee does not notice and still does
@@ -30,6 +30,18 @@ class Endpoint;
 
 namespace balancing {
 
+// A job succeeds without a failure, or in spite of one that only degrades its answer.
+struct JobEnd {
+  RequestFailure failure = {};
+  bool is_degraded = false;
+
+  bool is_success() const { return !failure || is_degraded; }
+  // Keeps the first failure, but lets one that fails the job replace one that does not.
+  void add(const RequestFailure& next, bool only_degrades) {
+    if (!failure || (is_degraded && !only_degrades)) *this = {next, only_degrades};
+  }
+};
+
 // Invariants:
 //   - Each job that begin() has accepted comes out of take_result() exactly once.
 //   - A call has its timer set from its beginning to its end.
@@ -37,7 +49,7 @@ class Caller {
  public:
   struct Result {
     std::uint32_t job = 0;
-    RequestFailure failure;  // This is the first failure of a call, or empty if all succeeded.
+    JobEnd end;
   };
 
   // REQUIRES that the options are connected.
@@ -82,10 +94,10 @@ class Caller {
     std::uint32_t calls_begun = 0;  // It has begun this many of the present one.
     std::size_t next_server = 0;
     std::uint32_t open_calls = 0;
-    RequestFailure failure = {};
+    JobEnd end = {};
     bool is_cancelled = false;
 
-    bool needs_calls() const { return !failure && !is_cancelled; }
+    bool needs_calls() const { return end.is_success() && !is_cancelled; }
   };
   struct Attempt {
     Ticket ticket;

@@ -266,7 +266,11 @@ std::string BalancerConfig::connect(const Peers& peers) {
   prompts = prompts_of(peers);
   key_names = peers.key_names;
   sidecar_members.clear();
+  remembering_members.clear();
   for (const PeerGroup& group : peers.groups) {
+    const auto* endpoint = group.options<EndpointConfig>();
+    if (group.is_member && endpoint != nullptr && (endpoint->cache || endpoint->warm_up))
+      remembering_members.append_range(group.nodes);
     if (!group.is_member || group.algorithm->has_messages_of(*peers.own().algorithm)) continue;
     sidecar_members.insert(sidecar_members.end(), group.nodes.begin(), group.nodes.end());
   }
@@ -410,7 +414,8 @@ std::string EndpointConfig::connect(const Peers& peers) {
 
 std::vector<Callee> EndpointConfig::callees() const {
   std::vector<Callee> all;
-  for (const CallOptions& call : calls) all.push_back({call.to, call.count, call.probability});
+  for (const CallOptions& call : calls)
+    all.push_back({call.to, call.count, call.probability, call.optional});
   return all;
 }
 
@@ -425,6 +430,12 @@ std::vector<TimeoutOption> EndpointConfig::timeouts(const Peers& peers) const {
 }
 
 void EndpointConfig::notes(const Peers& peers, Notes notes) const {
+  if (cache && peers.has_one_key) {
+    notes.add("one_cached_key", "cache",
+              "is hit by nearly every request, because workload.keys is 1; give the workload keys");
+  } else if (cache && calls.empty()) {
+    notes.add("nothing_cached", "cache", "saves no work, because a hit skips only the calls");
+  }
   for (std::size_t i = 0; i < calls.size(); ++i) {
     const Notes own = notes.within(formatted("calls.{}", i), calls[i]);
     calls[i].notes(own);

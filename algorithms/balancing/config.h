@@ -127,12 +127,14 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
   std::string why_unweighted() const;
   std::string why_weights_are_fixed() const;
 
-  // connect() derives the next three fields from the rest of the scenario.
+  // connect() derives the next four fields from the rest of the scenario.
   std::shared_ptr<const std::vector<std::string>> key_names;
   SharedPrompts prompts;
   // These members, such as Raft servers, do not understand the balancer's messages. A sidecar
   // answers probes for them (responder.cc). The list is sorted.
   std::vector<NodeId> sidecar_members;
+  // These have a cache or a cold start, and so must hear when the autoscaler starts them.
+  std::vector<NodeId> remembering_members;
   bool needs_sidecar(NodeId node) const {
     return std::binary_search(sidecar_members.begin(), sidecar_members.end(), node);
   }

@@ -11,6 +11,7 @@ using balancing::AskLoad;
 using balancing::Cancel;
 using balancing::Discipline;
 using balancing::Draining;
+using balancing::JobEnd;
 using balancing::ProbeReply;
 using balancing::ReportWhen;
 
@@ -82,6 +83,21 @@ std::uint64_t balancing::EndpointConfig::rarity_of_long_jobs() const {
   return std::max(rarity_of_tail(jobs, concurrency), of_resource);
 }
 
+StartUp balancing::EndpointConfig::start_up() const {
+  if (begins_settled) return {};
+  return {cache ? cache->keys : 0, std::max(warm_up ? warm_up->lasts : Duration{},
+                                            cache ? cache->ttl.value_or(Duration{}) : Duration{})};
+}
+
+Duration balancing::WarmUpOptions::slowed(Duration service, Duration age) const {
+  if (age >= lasts) return service;
+  const Wide at_first = static_cast<Wide>(service.ns) * factor.numerator / factor.denominator;
+  const Wide extra =
+      std::min(at_first, static_cast<Wide>(max_service_time.ns)) - static_cast<Wide>(service.ns);
+  return service + Duration{static_cast<std::int64_t>(extra * static_cast<Wide>((lasts - age).ns) /
+                                                      static_cast<Wide>(lasts.ns))};
+}
+
 // `work` selects the kind of the request first, and then a quantile within that kind. The kind is a
 // property of the job, so only the quantile is drawn again.
 Duration balancing::EndpointConfig::service_time_of(std::uint64_t work,
@@ -105,7 +121,19 @@ Endpoint::Endpoint(Config config) : config_(std::move(config)), caller_(config_.
   is_load_metered_ = config_.reports.has_value();
 }
 
+void Endpoint::start_cold() {
+  if (config_.cache) cache_.emplace(config_.cache->keys);
+  if (config_.warm_up) cold_since_ = now_;
+  priming_.reset();
+}
+
 void Endpoint::on_start(Step<Endpoint>& step) {
+  now_ = step.monotonic();
+  start_cold();
+  if (config_.begins_settled && now_ == Time{}) {
+    cold_since_.reset();
+    priming_.emplace();
+  }
   if (config_.reports && config_.reports->when == ReportWhen::periodic) {
     step.set_timer(Timer::report, config_.reports->interval);
   }
@@ -128,6 +156,8 @@ void Endpoint::on_message(NodeId from, const Message& message, Step<Endpoint>& s
   } else if (std::holds_alternative<AskLoad>(message)) {
     is_load_metered_ = true;
     report_to(from, step);
+  } else if (std::holds_alternative<balancing::ScaledUp>(message)) {
+    start_cold();
   }
 }
 
@@ -180,8 +210,10 @@ void Endpoint::on_timer(Timer timer, Step<Endpoint>& step) {
     running_tasks_.pop_back();
     if (begin_next_stage(job)) continue;
     if (is_processor_sharing()) job.queued = time_lost_to_sharing(job);
-    if (config_.calls.empty() || job.is_probe || job.skipped_for) {
-      finish_job(job, {job.skipped_for, step.self()}, step);
+    const bool is_served = !job.is_probe && !job.skipped_for;
+    if (cache_ && is_served) look_up(job, step);
+    if (config_.calls.empty() || !is_served || job.skips_calls) {
+      finish_job(job, {{job.skipped_for, step.self()}}, step);
     } else {
       calling_jobs_[caller_.begin(job.request, job.key, job.deadline, step)] = job;
       if (!config_.async) continue;
@@ -192,12 +224,29 @@ void Endpoint::on_timer(Timer timer, Step<Endpoint>& step) {
   finish_calls(step);
 }
 
+// While the cache is primed, it takes each key for free. The entry gets the remaining time that it
+// would have in the steady state, so that the entries do not all expire together.
+void Endpoint::look_up(Job& job, Step<Endpoint>& step) {
+  const bool is_hit = cache_->look_up(job.key, now_);
+  if (!priming_ || !priming_->goes_on(*cache_, *config_.cache, now_)) {
+    job.is_cache_hit = job.skips_calls = is_hit;
+    return;
+  }
+  job.skips_calls = true;
+  if (is_hit) return;
+  const std::optional<Duration>& ttl = config_.cache->ttl;
+  const Duration left =
+      ttl ? Duration{static_cast<std::int64_t>(step.choose(static_cast<std::uint64_t>(ttl->ns)))}
+          : Duration::max();
+  cache_->fill(job.key, saturating_add(now_, left));
+}
+
 // Answers the jobs whose calls have ended, and gives their servers to the next ones.
 void Endpoint::finish_calls(Step<Endpoint>& step) {
   while (const auto result = caller_.take_result()) {
     std::optional<Job> job = calling_jobs_.take(result->job);
     if (!job) continue;  // It was cancelled.
-    finish_job(*job, result->failure, step);
+    finish_job(*job, result->end, step);
     if (!config_.async) begin_next_job(step);
   }
   set_done_timer(step);
@@ -234,7 +283,7 @@ void Endpoint::accept_job(Job& job, Step<Endpoint>& step) {
     if (job.path.proxy) remember_balancer(job.path.proxy);
   }
   if (const FailureCause cause = failure_without_work(job, step))
-    return report_and_reply(job, {cause, step.self()}, step);
+    return report_and_reply(job, {{cause, step.self()}}, step);
   const bool has_free_server = jobs_in_service() < config_.concurrency;
   if (has_free_server || (is_processor_sharing() &&
                           running_tasks_.size() < config_.concurrency + config_.queue_limit)) {
@@ -352,7 +401,7 @@ void Endpoint::expire_queued_jobs(Step<Endpoint>& step) {
 }
 
 void Endpoint::refuse(const Job& job, FailureCause cause, Step<Endpoint>& step) {
-  if (!job.is_probe) reply(job, {cause, step.self()}, step);
+  if (!job.is_probe) reply(job, {{cause, step.self()}}, step);
 }
 
 // A queued job is only marked, and skipped later. A job in service frees its server at once.
@@ -415,21 +464,23 @@ void Endpoint::begin_job(Job& job, Step<Endpoint>& step) {
   if (is_processor_sharing()) job.work_clock_at_begin = work_clock_.reading_at(now_);
   if (!job.is_probe) job.skipped_for = failure_without_work(job, step);
   if (job.is_probe || job.skipped_for) return begin_task(job, {});
-  const Duration service = service_time_of(job);
-  if (!config_.shared_resource) return begin_task(job, service);
+  job.service = service_time_of(job);
+  if (!config_.shared_resource) return begin_task(job, job.service);
   Job half = job;
   half.stage = Stage::first_half;
-  begin_task(half, service / 2);
+  begin_task(half, job.service / 2);
 }
 
 Duration Endpoint::service_time_of(const Job& job) const {
-  return service_time_at_speed(config_.service_time_of(job.work, job.redrawn), config_.speed);
+  const Duration warm =
+      service_time_at_speed(config_.service_time_of(job.work, job.redrawn), config_.speed);
+  return cold_since_ ? config_.warm_up->slowed(warm, now_ - *cold_since_) : warm;
 }
 
 // The work clock tells that from the time which a slow_node fault has cost.
 Duration Endpoint::time_lost_to_sharing(const Job& job) const {
   const Duration offered = work_clock_.reading_at(now_) - job.work_clock_at_begin;
-  const Duration to_others = offered - service_time_of(job);
+  const Duration to_others = offered - job.service;
   if (to_others <= Duration{}) return {};
   return {static_cast<std::int64_t>(static_cast<Wide>((now_ - job.arrived).ns) *
                                     static_cast<Wide>(to_others.ns) /
@@ -462,8 +513,7 @@ bool Endpoint::begin_next_stage(Job job) {
   if (job.stage != Stage::shared_resource) return false;
   leave_shared_resource();
   job.stage = Stage::second_half;
-  const Duration service = service_time_of(job);
-  begin_task(job, service - service / 2);
+  begin_task(job, job.service - job.service / 2);
   return true;
 }
 
@@ -491,18 +541,20 @@ void Endpoint::meter_busy_servers() {
     meter_.set_busy_servers(std::min<std::size_t>(jobs_in_service(), config_.concurrency), now_);
 }
 
-void Endpoint::finish_job(Job& job, RequestFailure failure, Step<Endpoint>& step) {
+void Endpoint::finish_job(Job& job, JobEnd end, Step<Endpoint>& step) {
   meter_busy_servers();
   if (job.is_probe) return answer_probe(job, step);
-  if (!failure && is_hit_by_errors(job, step))
-    failure = {FailureCause::of(FailureReason::error), step.self()};
-  report_and_reply(job, failure, step);
+  if (end.is_success() && is_hit_by_errors(job, step))
+    end = {{FailureCause::of(FailureReason::error), step.self()}};
+  // A degraded answer is not worth keeping.
+  if (job.is_cache_hit == false && !end.failure)
+    cache_->fill(job.key, saturating_add(now_, config_.cache->ttl.value_or(Duration::max())));
+  report_and_reply(job, end, step);
 }
 
-void Endpoint::report_and_reply(const Job& job, const RequestFailure& failure,
-                                Step<Endpoint>& step) {
+void Endpoint::report_and_reply(const Job& job, const JobEnd& end, Step<Endpoint>& step) {
   if (job.in_flight_at_arrival > 0)
-    meter_.record_outcome(!failure, now_ - job.arrived, job.in_flight_at_arrival, now_);
+    meter_.record_outcome(end.is_success(), now_ - job.arrived, job.in_flight_at_arrival, now_);
   if (config_.reports) {
     const ReportWhen when = config_.reports->when;
     if (when == ReportWhen::with_answers && job.path.proxy) report_to(job.path.proxy, step);
@@ -510,12 +562,12 @@ void Endpoint::report_and_reply(const Job& job, const RequestFailure& failure,
       report_to(balancers_[step.choose(balancers_.size())], step);
     }
   }
-  reply(job, failure, step);
+  reply(job, end, step);
 }
 
-void Endpoint::reply(const Job& job, const RequestFailure& failure, Step<Endpoint>& step) {
-  step.reply(job.request, {failure ? Outcome::failed : Outcome::ok, 0, {}}, job.path,
-             {failure, job.queued, now_ - job.arrived});
+void Endpoint::reply(const Job& job, const JobEnd& end, Step<Endpoint>& step) {
+  step.reply(job.request, {end.is_success() ? Outcome::ok : Outcome::failed, 0, {}}, job.path,
+             {end.failure, job.queued, now_ - job.arrived, job.is_cache_hit});
   release_connection(job, step);
 }
 

@@ -6,10 +6,11 @@
 // runs that differ only in the policy can be compared request by request. A retry or a hedged copy
 // draws a time of its own; see Command::count_attempt().
 //
-// After its own work, a request may call other groups; see caller.h.
+// After its own work, a request may call other groups; see caller.h. It skips those calls if the
+// cache has its key.
 //
-// Probes are answered at once, unless `queue_probes` is set. A crash silently loses the queue and
-// the work in progress.
+// Probes are answered at once, unless `queue_probes` is set. A crash silently loses the queue,
+// the work in progress and the cache.
 #pragma once
 
 #include <array>
@@ -21,6 +22,7 @@
 #include <utility>
 #include <vector>
 
+#include "algorithms/balancing/cache.h"
 #include "algorithms/balancing/caller.h"
 #include "algorithms/balancing/load_meter.h"
 #include "algorithms/balancing/messages.h"
@@ -97,6 +99,22 @@ struct SharedResourceOptions {
                  .at_most(1'000'000)};
 };
 
+struct WarmUpOptions {
+  Ratio factor{1, 1};
+  Duration lasts;
+  std::string problem() const { return factor < Ratio{1, 1} ? "factor must be at least 1" : ""; }
+  // Returns how long a service takes that begins so long after the start.
+  Duration slowed(Duration service, Duration age) const;
+  static constexpr std::string_view name = "warm_up";
+  static constexpr auto fields = Fields{
+      field("factor", &WarmUpOptions::factor, "How many times as long a request takes at first.")
+          .needed()
+          .at_most(1'000),
+      field("for", &WarmUpOptions::lasts, "The factor falls linearly to 1 within this time.")
+          .needed()
+          .at_least(1)};
+};
+
 struct EndpointConfig : AlgorithmConfig {
   Distribution service = Distribution::exponential(10_ms);
   Ratio speed{1, 1};
@@ -113,6 +131,9 @@ struct EndpointConfig : AlgorithmConfig {
   std::optional<Duration> keepalive_timeout;
   std::vector<CallOptions> calls;
   bool async = false;
+  std::optional<CacheOptions> cache;
+  std::optional<WarmUpOptions> warm_up;
+  bool begins_settled = false;
 
   std::string problem() const override;
   Traits traits() const override;
@@ -124,6 +145,8 @@ struct EndpointConfig : AlgorithmConfig {
   // This leaves out the time for which workers wait for calls.
   std::uint64_t capacity() const override;
   std::uint64_t rarity_of_long_jobs() const override;
+  void begin_settled() override { begins_settled = true; }
+  StartUp start_up() const override;
   // Returns the service time at speed 1 of a request with this Command::work. `redrawn` is the
   // quantile that a later attempt has drawn for itself.
   Duration service_time_of(std::uint64_t work, std::optional<std::uint64_t> redrawn = {}) const;
@@ -160,12 +183,20 @@ struct EndpointConfig : AlgorithmConfig {
           .applies(with_queue),
       field("calls", &EndpointConfig::calls,
             "The calls to other groups that each request makes after its own service, in this "
-            "order. The request fails if one of them does.")
+            "order. The request fails if one of them does, unless that is optional.")
           .group_wide(),
       field("async", &EndpointConfig::async,
             "Whether a request frees its worker while it waits for its calls, as in an event loop. "
             "Otherwise it counts against concurrency meanwhile, as in a thread pool.")
           .only_if([](auto& c) { return !c.calls.empty(); }, "the endpoint has no calls"),
+      field("cache", &EndpointConfig::cache,
+            "A cache of the requests' keys. A hit skips the calls, and a miss whose calls all "
+            "succeed fills it. It is empty after each start.")
+          .for_example(R"({"keys": 10000})"),
+      field("warm_up", &EndpointConfig::warm_up,
+            "A cold start: the endpoint is slower for a while after each start, also after one by "
+            "an autoscaler.")
+          .for_example(R"({"factor": 3, "for": "30s"})"),
       field("drain", &EndpointConfig::drain,
             "A period in which the endpoint asks for no new requests and finishes those it has."),
       field("reports", &EndpointConfig::reports,
@@ -248,6 +279,8 @@ class Endpoint : public Algorithm {
   std::optional<Timer> on_degradation(const Degradation& degradation, Time now);
 
   State state() const { return {waiting_count(), in_flight() - waiting_count()}; }
+  std::uint64_t queue_length() const { return waiting_count(); }
+  std::uint64_t priming_steps() const { return priming_ ? priming_->lookups() : 0; }
   static constexpr std::array metric_names = {queued_requests, busy_workers, blocked_workers};
   std::vector<NodeMetric> metrics(std::span<const NodeId>) const {
     if (config_.calls.empty()) return {{queued_requests, waiting_count()}};
@@ -272,6 +305,7 @@ class Endpoint : public Algorithm {
     // The job has waited for this long, for a server and for the shared resource. Under processor
     // sharing, it waits for the share of the time in which the servers work on other jobs.
     Duration queued;
+    Duration service;  // This is set when the job begins.
     Time resource_wanted_at;
     Time work_clock_at_begin;
     // This is set only while the load is metered. The count includes this job.
@@ -287,6 +321,8 @@ class Endpoint : public Algorithm {
     // A cancelled job stays in the queue, and is skipped when its turn comes.
     bool cancelled = false;
     Stage stage = Stage::whole;
+    std::optional<bool> is_cache_hit;
+    bool skips_calls = false;
     // The job is refused if it is still queued at this time.
     Time expires_at = Time::max();
     // The sender has said that it waits only until this time.
@@ -333,12 +369,13 @@ class Endpoint : public Algorithm {
   void enter_shared_resource(Job job);
   void leave_shared_resource();
   void expire_queued_jobs(Step<Endpoint>& step);
+  void start_cold();
+  void look_up(Job& job, Step<Endpoint>& step);
   void finish_calls(Step<Endpoint>& step);
   void meter_busy_servers();
-  // In the next three functions, the failure is empty for a job that has succeeded.
-  void finish_job(Job& job, RequestFailure failure, Step<Endpoint>& step);
-  void report_and_reply(const Job& job, const RequestFailure& failure, Step<Endpoint>& step);
-  void reply(const Job& job, const RequestFailure& failure, Step<Endpoint>& step);
+  void finish_job(Job& job, balancing::JobEnd end, Step<Endpoint>& step);
+  void report_and_reply(const Job& job, const balancing::JobEnd& end, Step<Endpoint>& step);
+  void reply(const Job& job, const balancing::JobEnd& end, Step<Endpoint>& step);
   void release_connection(const Job& job, Step<Endpoint>& step);
   void report_to(NodeId balancer, Step<Endpoint>& step);
   void set_done_timer(Step<Endpoint>& step);
@@ -376,6 +413,9 @@ class Endpoint : public Algorithm {
   balancing::Caller caller_;
   // These jobs wait for their calls. The key is the number from Caller::begin().
   HashMap<std::uint32_t, Job> calling_jobs_;
+  std::optional<balancing::KeyCache> cache_;
+  std::optional<balancing::Priming> priming_;  // See AlgorithmConfig::begin_settled().
+  std::optional<Time> cold_since_;
   bool is_stopping_ = false;
   bool is_expire_timer_set_ = false;
   // This is Time::max() while the timer `done` is not set.

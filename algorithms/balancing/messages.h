@@ -8,6 +8,7 @@
 //                     |--- Cancel ------------>|
 //                     |--- Probe ------------->|
 //                     |<-- ProbeReply, ProbeFailed or Draining
+//                     |--- ScaledUp ---------->|
 //                     |--- AskLoad ----------->|
 //                     |<-- LoadReport ---------|  also unasked, with the option `reports`
 #pragma once
@@ -91,9 +92,15 @@ struct ProbeFailed {
   BALLAST_DESCRIBE(ProbeFailed, round);
 };
 
+// The autoscaler has started the endpoint, which therefore stands for a new machine from now on.
+struct ScaledUp {
+  friend constexpr auto operator<=>(const ScaledUp&, const ScaledUp&) = default;
+  BALLAST_DESCRIBE(ScaledUp);
+};
+
 // Balancers and endpoints share one message type, as nodes that talk to each other must.
 using Message = std::variant<Probe, ProbeReply, Cancel, Draining, AskLoad, LoadReport, FirstToken,
-                             AskEngine, EngineReport, TypedProbe, ProbeFailed>;
+                             AskEngine, EngineReport, TypedProbe, ProbeFailed, ScaledUp>;
 
 inline Message make_probe(std::uint64_t round, ProbeType type) {
   return type == ProbeType::status ? Message{Probe{round}} : TypedProbe{round, type};

@@ -18,7 +18,8 @@ struct ClientOperation {
   RequestId request;
   Operation operation = Operation::read;
   Completion outcome = Completion::info;
-  NodeId server;  // that answered, if the operation succeeded
+  bool is_degraded = false;  // It has succeeded without an optional call.
+  NodeId server;             // that answered, if the operation succeeded
   std::uint64_t key = 0;
   std::int64_t value = 0;     // written, proposed, added or enqueued
   std::int64_t expected = 0;  // by a cas

@@ -61,10 +61,11 @@ class LoadWindow final : public Recorder {
     const Time now = world_->now();
     if (line.invocation) return invoke(now);
     --open_;
+    if (!window && op.number < priming_requests_) return;
     const Duration waited = op.returned - op.invoked;
     const bool is_ok = op.outcome == Completion::ok;
     if (!first_latency_) first_latency_ = is_ok ? waited : Duration{};
-    if (!window) return warmup_.ended(op.number, is_ok, waited);
+    if (!window) return warmup_.ended(op.number - priming_requests_, is_ok, waited);
     // With faults, an earlier request may have waited for the first election.
     if (!latest_ || op.invoked >= window->from()) window->add(line);
   }
@@ -87,6 +88,7 @@ class LoadWindow final : public Recorder {
   std::optional<RequestWindow> window;
   std::optional<Time> to;
   std::uint64_t invoked = 0;  // since the warm-up or the window began
+  std::uint64_t priming_events = 0;
   bool has_given_up = false;
   bool misses_faults = false;  // See max_cycle_requests.
   // Each server has used this much within the window, and before it.
@@ -164,9 +166,26 @@ class LoadWindow final : public Recorder {
            (cycle_ == Duration{} || (now - from) / (2 * cycle_) > (last_ - from) / (2 * cycle_));
   }
 
+  // A warm-up does not count if some node has filled its cache for free in it.
+  bool repeats_warmup(Time now) {
+    std::uint64_t steps = 0;
+    for (NodeId node{1}; node.value <= scenario_->server_count(); node = node.next())
+      steps += world_->process(node).priming_steps();
+    if (std::exchange(priming_steps_, steps) == steps) return false;
+    priming_requests_ += begun();
+    priming_events = world_->last_event().value;
+    open_sums_ = {0};
+    invoked = 0;
+    start_ = now;
+    first_latency_.reset();
+    warmup_ = SteadyState(StatisticsSpec{});
+    next_warmup_test_ = warms_up_for_ / 2;
+    return true;
+  }
+
   void invoke(Time now) {
-    if (!window && may_begin_window(now)) {
-      window.emplace(*scenario_, now, begun(), open_);
+    if (!window && may_begin_window(now) && !repeats_warmup(now)) {
+      window.emplace(*scenario_, now, priming_requests_ + begun(), open_);
       if (in_overload_ != InOverload::settles) requests_ = enough_requests();
       first_in_window_ = begun();
       invoked = 0;
@@ -210,6 +229,8 @@ class LoadWindow final : public Recorder {
   std::int64_t open_ = 0;
   std::vector<std::int64_t> open_sums_{0};  // of open_, up to each invocation of the run
   std::size_t first_in_window_ = 0;
+  std::uint64_t priming_steps_ = 0;
+  std::uint64_t priming_requests_ = 0;  // These came before the present warm-up.
 };
 
 // In a short window, the busiest of a hundred equal servers has mostly been unlucky. So among
@@ -365,6 +386,10 @@ Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t se
     workload.arrivals = is_periodic ? Arrivals(Periodic{rate}) : Arrivals(Poisson{rate});
   }
   if (keeps_its_times(s)) return s;
+  for (NodeGroup& group : s.groups) {
+    group.algorithm->options(group.config).begin_settled();
+    for (auto& variant : group.variants) group.algorithm->options(variant.config).begin_settled();
+  }
   if (workload.final_reads) workload.final_reads->at.reset();
   workload.stop.reset();
   // The window ends the run long before these 52 days.
@@ -395,6 +420,8 @@ RunRow measure_load(const Scenario& scenario, OfferedLoad load, const LoadPlan& 
   doubt_window(s, *recorder.to - recorder.window->from(), outcome.metrics);
   if (keeps_its_times(s)) outcome.metrics.steadiness = {};
   outcome.verdict = Verdict::held;
+  // A longer window does not make the filling of the caches dearer.
+  outcome.counters.events -= recorder.priming_events;
   RunRow row = row_of(s, outcome, metrics, place);
   row.load = {.invoked = recorder.invoked,
               .backlog_growth = recorder.backlog_growth(),

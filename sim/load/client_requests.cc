@@ -173,6 +173,7 @@ void Client::deliver(NodeId from, PayloadRef payload, StepContext& context) {
     case Outcome::ok:
       last_success_ = context.local_now;
       server_chooser_.note_success(session.route, from);
+      if (answer.header.failure) session.survived_failure = answer.header.failure;
       if (!session.parts.mark_answered(answer.request.sequence - session.sequence)) return;
       return end_request(session_index, Completion::ok, answer.response.value, context);
     case Outcome::failed:
@@ -343,9 +344,10 @@ void Client::end_request(std::uint32_t session_index, Completion outcome, std::i
     jobs_->answered(session_index, now);
     if (is_partly_open_loop()) arm_deadline_timer(std::max(jobs_->next_ready(), now), context);
   }
+  const RequestFailure survived = std::exchange(session.survived_failure, {});
   append(context.effects->facts,
          Returned{sessions_.request_id(context.self, session_index), outcome, value,
-                  outcome == Completion::ok ? RequestFailure{} : session.failure});
+                  outcome == Completion::ok ? survived : session.failure});
   if (session_index < sessions_.reserved_count()) {
     const Duration think_time = std::max(arrivals_.think_time(load_faults_.pace), min_think_time);
     set_timer(first_think_timer + session_index, think_time, context);

@@ -64,6 +64,7 @@ HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
     sender = relay->from;
   }
   if (returned.outcome == Completion::ok) session.current.server = sender;
+  session.current.is_degraded = returned.outcome == Completion::ok && returned.failure;
   end_operation(session, returned.outcome, returned.value, heard.at);
   HistoryLine line{.invocation = false, .operation = &session.current, .event = heard.event};
   if (returned.outcome == Completion::ok) return line;

@@ -112,7 +112,8 @@ struct ClientSession {
   // The latest attempt has failed for this reason, and the request waits for a retry. If the
   // timeout comes first, the request has failed for the same reason.
   RequestFailure failure;
-  bool was_retry_denied = false;  // The budget has denied a retry since the latest attempt.
+  RequestFailure survived_failure;  // The success of some part is degraded by this.
+  bool was_retry_denied = false;    // The budget has denied a retry since the latest attempt.
 
   bool awaits(const RequestId& id) const {
     return is_busy && id.sequence - sequence < parts.count();

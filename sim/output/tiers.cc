@@ -46,16 +46,30 @@ ResultRow tier_row(const TierReport& tier, std::uint64_t period_ns) {
           {"lower_limits", json_cell(to_json(lower_limits))}};
 }
 
+bool any_tier_has(const std::vector<TierReport>& tiers, std::uint64_t TierInterval::* count) {
+  return std::ranges::any_of(tiers,
+                             [&](const TierReport& each) { return each.whole().*count > 0; });
+}
+
 }  // namespace
 
 ResultTable tier_table(const std::vector<TierReport>& tiers, const Throughput& throughput) {
   ResultTable table{"tiers"};
-  for (const TierReport& tier : tiers) table.rows.push_back(tier_row(tier, throughput.ns));
+  const bool has_caches = any_tier_has(tiers, &TierInterval::lookups);
+  const bool has_degraded = any_tier_has(tiers, &TierInterval::degraded);
+  for (const TierReport& tier : tiers) {
+    ResultRow& row = table.rows.emplace_back(tier_row(tier, throughput.ns));
+    if (has_caches)
+      row.emplace_back("hit_ratio", "hit ratio",
+                       metric_cell(MetricUnit::share, tier.hit_ratio().number()));
+    if (has_degraded) row.emplace_back("degraded", "degraded", tier.whole().degraded);
+  }
   return table;
 }
 
 ResultTable tier_intervals(const std::vector<TierReport>& tiers) {
   ResultTable table;
+  const bool has_caches = any_tier_has(tiers, &TierInterval::lookups);
   for (const TierReport& tier : tiers) {
     for (const TierInterval& each : tier.intervals) {
       table.rows.push_back({{"tier", tier.group},
@@ -65,6 +79,9 @@ ResultTable tier_intervals(const std::vector<TierReport>& tiers) {
                             {"good", tier.answers ? ResultCell(each.good) : ResultCell()},
                             {"queued", each.queued},
                             {"max_queued", each.max_queued}});
+      if (!has_caches) continue;
+      table.rows.back().emplace_back("lookups", each.lookups);
+      table.rows.back().emplace_back("hits", each.hits);
     }
   }
   return table;

@@ -29,7 +29,7 @@
 //
 //   enum Unhandled { on_start, on_request, on_write_error, on_connection_error };
 //
-// Seven more functions, if present, tell the simulator about a node:
+// These further functions, if present, tell the simulator about a node:
 //
 //   ReportedState account() const             the state that its facts must add up to
 //   bool is_overloaded(uint64_t queued) const whether to refuse a new request, given that this many
@@ -41,6 +41,8 @@
 //   uint64_t bytes_held() const               the rough size of a large state that no journal
 //                                             holds, for budget.megabytes
 //   vector<NodeMetric> metrics(members) const what a monitor scrapes beyond its state (metric.h)
+//   uint64_t queue_length() const             the metric queued_requests, without making that list
+//   uint64_t priming_steps() const            see AlgorithmConfig::begin_settled()
 #pragma once
 
 #include <array>

@@ -161,6 +161,12 @@ struct Callee {
   std::string_view group;
   std::uint32_t max_calls = 1;  // A request makes at most this many calls, without retries.
   Ratio probability{1, 1};      // This share of the requests makes them.
+  bool is_optional = false;     // If they fail, the request succeeds as a degraded one.
+};
+
+struct StartUp {
+  std::uint64_t keys = 0;  // The node remembers up to so many.
+  Duration time = {};
 };
 
 // The mean CPU time that a node of a group needs.
@@ -193,6 +199,12 @@ class AlgorithmConfig {
   // Shrinks the reserves with which a node begins, such as a full bucket of tokens. A curve asks
   // for this, because its short runs would take such a reserve for capacity.
   virtual void shrink_reserves() {}
+  // Lets a node begin as if it had run for long. It fills its caches at no cost, and its
+  // priming_steps() grow meanwhile. A curve asks for this, because a cold start under a high load
+  // may never recover.
+  virtual void begin_settled() {}
+  // Returns what a node goes through after its start, before it can be in the steady state.
+  virtual StartUp start_up() const { return {}; }
 
   // Returns why the options contradict each other. Nested structs may have this function too.
   virtual std::string problem() const;

@@ -312,7 +312,7 @@ struct Returned {
   RequestId request;
   Completion outcome = Completion::ok;
   std::int64_t value = 0;
-  RequestFailure failure = {};  // Only the reports have this; see failure.h.
+  RequestFailure failure = {};  // Only the reports have this; see AnswerHeader.
   static constexpr std::string_view name = "returned";
   static constexpr auto fields =
       Fields{field("request", &Returned::request), field("outcome", &Returned::outcome),

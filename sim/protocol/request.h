@@ -213,12 +213,15 @@ struct ReturnPath {
 
 // What a server may tell the reports about an answer. It is no part of the message; see failure.h.
 struct AnswerHeader {
+  // Beside a success, this is the failure of an optional call. The answer is then degraded.
   RequestFailure failure = {};
   // The request has waited for this long in the server's queues.
   Duration queued = {};
   // The server has had this copy of the request for this long. That tells it from other copies. By
   // default, an answer is taken for that to the oldest copy.
   Duration held = Duration::max();
+  std::optional<bool> is_cache_hit =
+      {};  // This is empty unless the server has looked into a cache.
 };
 
 // A response on its way back to the client.

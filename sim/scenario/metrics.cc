@@ -126,7 +126,7 @@ std::vector<Metric> metrics_for(const Scenario& scenario) {
     }
   };
   for (const ServiceMetric& each : service_metrics()) {
-    if (!each.is_on_demand) all.push_back(metric_from(each.info));
+    if (each.is_measured_unasked(scenario)) all.push_back(metric_from(each.info));
   }
   add(meter_metrics(scenario.node_groups()));
   if (const ClientDialect* dialect = scenario.dialect()) add(dialect->metrics());

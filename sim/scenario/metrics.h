@@ -74,9 +74,15 @@ struct ServiceMetric {
   MetricTags tags = MetricTags::none;
   // Whether it is measured only if it is among Scenario::asked_metrics.
   bool is_on_demand = false;
+  // Such a metric is also measured in each scenario that passes this test.
+  bool (*is_called_for)(const Scenario& scenario) = nullptr;
   // Whether the metric also covers what checks do after the duration, such as their requests.
   bool covers_later_phases = false;
   std::unique_ptr<RunMetric> (*make)(const RunView& run, const Metric& metric) = nullptr;
+
+  bool is_measured_unasked(const Scenario& scenario) const {
+    return !is_on_demand || (is_called_for != nullptr && is_called_for(scenario));
+  }
 };
 
 std::span<const ServiceMetric> service_metrics();

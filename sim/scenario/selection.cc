@@ -46,7 +46,7 @@ std::vector<std::string> values_of_tag(std::string_view tag, const Scenario& sce
     for (const auto& [each, weight] : scenario.workload.value_or(Workload{}).operations.custom)
       values.emplace_back(name_of(each));
   } else if (tag == "outcome") {
-    values = {"ok", "failed"};
+    values = {"ok", "degraded", "failed"};
     for (const std::string_view name : enumerators(FailureReason{})) values.emplace_back(name);
   } else if (tag == "zone") {
     for (const ZoneSpec& zone : scenario.network.zones) values.push_back(zone.zone);
@@ -119,8 +119,8 @@ bool RequestSelection::has_client(NodeId client) const {
   return (!zone || zone->contains(client)) && (!clients || clients->contains(client));
 }
 
-bool RequestSelection::has_outcome(const RequestFailure& failure) const {
-  return outcomes.empty() ||
+bool RequestSelection::has_outcome(const RequestFailure& failure, bool is_degraded) const {
+  return (has_degraded ? is_degraded : outcomes.empty()) ||
          std::ranges::count(outcomes,
                             failure ? std::optional(failure.cause.reason()) : std::nullopt) > 0;
 }
@@ -133,7 +133,10 @@ RequestSelection selection_of(std::string_view tags, const Scenario& scenario) {
       for (const std::string& name : tag.alternatives())
         selection.operations.push_back(operation_named(name));
     }
-    if (tag.name == "outcome") selection.outcomes = outcomes_named(tag);
+    if (tag.name == "outcome") {
+      selection.outcomes = outcomes_named(tag);
+      selection.has_degraded = std::ranges::contains(tag.alternatives(), "degraded");
+    }
     if (tag.name == "client") selection.clients = nodes_named(tag, scenario);
     if (tag.name == "zone") selection.zone = nodes_named(tag, scenario);
     if (tag.name == "from") selection.span.from = time_of(tag).value_or(Time{});
@@ -161,7 +164,9 @@ bool has_outcome_tag(std::string_view tags) {
 }
 
 bool SelectedRequests::add(const ClientOperation& op, const RequestFailure& failure) {
-  if (!selection.has_tags(op.operation, op.client) || !selection.has_outcome(failure)) return false;
+  if (!selection.has_tags(op.operation, op.client) ||
+      !selection.has_outcome(failure, op.is_degraded))
+    return false;
   requests.throughput.ok += !failure && selection.has_time(op.returned);
   if (!selection.has_time(op.invoked)) return false;
   if (failure) {

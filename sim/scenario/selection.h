@@ -35,12 +35,13 @@ struct RequestSelection {
   std::optional<NodeSet> clients = {};
   Period span{Time{}, Time::max()};  // It includes its start, and not its end.
   std::vector<std::optional<FailureReason>> outcomes = {};  // An empty one stands for a success.
+  bool has_degraded = false;  // `outcomes` may leave out the other successes.
 
   bool has_client(NodeId client) const;
   // These three are the tests. Only the last needs the request's end.
   bool has_tags(Operation operation, NodeId client) const;
   bool has_time(Time at) const { return span.from <= at && at < span.to; }
-  bool has_outcome(const RequestFailure& failure) const;
+  bool has_outcome(const RequestFailure& failure, bool is_degraded = false) const;
 };
 
 // Reads the text between the braces. A name that the scenario lacks selects nothing.

@@ -34,6 +34,12 @@ bool has_tiers(const Scenario& scenario) {
                              [](const NodeGroup& each) { return !each.callees().empty(); });
 }
 
+bool has_optional_calls(const Scenario& scenario) {
+  return std::ranges::any_of(scenario.groups, [](const NodeGroup& each) {
+    return std::ranges::any_of(each.callees(), &Callee::is_optional);
+  });
+}
+
 bool is_called(const Scenario& scenario, const NodeGroup& group) {
   return std::ranges::any_of(scenario.groups,
                              [&](const NodeGroup& each) { return calls_group(each, group); });

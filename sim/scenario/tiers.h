@@ -11,6 +11,7 @@ namespace ballast {
 
 // Whether some group calls a dependency.
 bool has_tiers(const Scenario& scenario);
+bool has_optional_calls(const Scenario& scenario);
 // Whether some group calls this one directly.
 bool is_called(const Scenario& scenario, const NodeGroup& group);
 

@@ -55,8 +55,29 @@ std::uint64_t rarity_of_long_jobs(const Scenario& s) {
   return rarest;
 }
 
+// Sums up the keys of all caches, and takes the longest time.
+StartUp start_up_of(const Scenario& s) {
+  StartUp all;
+  for (const NodeGroup& group : s.groups) {
+    StartUp most = group.algorithm->options(group.config).start_up();
+    for (const NodeVariant& each : group.variants) {
+      const StartUp own = group.algorithm->options(each.config).start_up();
+      most = {std::max(most.keys, own.keys), std::max(most.time, own.time)};
+    }
+    all.keys += std::min<std::uint64_t>(most.keys, s.workload ? s.workload->keys : 0) * group.count;
+    all.time = std::max(all.time, std::min(most.time, max_steady_length));
+  }
+  return all;
+}
+
+// The warm-up is a third as long as the window. It must outlast the start of the nodes, and bring
+// four requests for each key that a cache can hold.
+constexpr std::int64_t window_per_warmup = 3;
+constexpr std::uint64_t requests_per_cached_key = 4;
+
 std::uint64_t shortfall_of_cycles(const Scenario& scenario, Duration window) {
-  const Duration needed = std::max(cycle_of(scenario).value_or(Duration{}) * 2, 1_ns);
+  const Duration needed = std::max({cycle_of(scenario).value_or(Duration{}) * 2,
+                                    start_up_of(scenario).time * window_per_warmup, 1_ns});
   return static_cast<std::uint64_t>((needed - 1_ns) / std::max(window, 1_ns)) + 1;
 }
 
@@ -76,8 +97,10 @@ Duration in_whole_cycles(Duration time, Duration cycle) {
 }
 
 std::uint64_t shortfall_of(const Scenario& scenario, Duration window, std::uint64_t requests) {
-  return std::max(shortfall_of_cycles(scenario, window),
-                  2 * rarity_of_long_jobs(scenario) / (requests + 1) + 1);
+  const std::uint64_t needed =
+      std::max(2 * rarity_of_long_jobs(scenario),
+               start_up_of(scenario).keys * requests_per_cached_key * window_per_warmup);
+  return std::max(shortfall_of_cycles(scenario, window), needed / (requests + 1) + 1);
 }
 
 void doubt_window(const Scenario& scenario, Duration window, RunMetrics& metrics) {

@@ -21,7 +21,7 @@ std::optional<Duration> cycle_of(const Scenario& scenario);
 Duration in_whole_cycles(Duration time, Duration cycle);
 
 // Returns by which factor a window is too short, or 1 if it is not. It needs two cycles, and twice
-// as many requests as bring one of the long jobs.
+// as many requests as bring one of the long jobs. Its warm-up must fill the caches.
 std::uint64_t shortfall_of(const Scenario& scenario, Duration window, std::uint64_t requests);
 
 // Counts the run in its Steadiness if it falls short, or if over 90 % of its requests have failed.

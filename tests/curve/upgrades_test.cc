@@ -23,6 +23,7 @@ const std::map<std::string, std::string> examples = {
     {"balancer max_connections", R"("max_connections": [421, 423])"},
     {"balancer total_connections", R"("total_connections": 421)"},
     {"inference_server blocks", R"("blocks": 421)"},
+    {"endpoint cache.keys", R"("cache": {"keys": 421})"},
     {"endpoint queue_limit", R"("queue_limit": 421)"},
     {"endpoint shared_resource.concurrency",
      R"("shared_resource": {"hold_time": "1ms", "concurrency": 421})"}};

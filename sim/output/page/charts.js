@@ -122,7 +122,8 @@ function loadStrip(run) {
   };
 }
 
-// Each tier has a chart of its load and, if requests have waited there, one of its queue.
+// Each tier has a chart of its load and, if requests have waited there, one of its queue. So it
+// has one of its caches.
 function tierStrips({ tierIntervals }, height) {
   return [...new Set(tierIntervals.map((row) => row.tier))].flatMap((tier) => {
     const metrics = tierIntervals.filter((row) => row.tier === tier);
@@ -131,6 +132,8 @@ function tierStrips({ tierIntervals }, height) {
     return [{ name: `load of ${tier}`, format: (value) => `${rounded(value)}/s`, series: load },
       { name: `queue of ${tier}`, format: (value) => `${rounded(value)}`,
         series: { waiting: (row) => Number(row.max_queued) } },
+      { name: `hit ratio of ${tier}`, format: (value) => `${rounded(value)} %`,
+        series: { hits: (row) => 100 * Number(row.hits) / Number(row.lookups) } },
     ].map((chart) => chartStrip(chart, [{ metrics }], height));
   });
 }

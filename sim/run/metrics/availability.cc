@@ -13,7 +13,7 @@ namespace {
 bool counts_in(const RequestSelection& selection, const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   return !line.is_abandoned && selection.has_tags(op.operation, op.client) &&
-         selection.has_time(op.invoked) && selection.has_outcome(line.failure);
+         selection.has_time(op.invoked) && selection.has_outcome(line.failure, op.is_degraded);
 }
 
 // Gives each request of a closed loop the time from its start to the next request of its session.

@@ -63,9 +63,10 @@ Measurement::Measurement(const RunView& run, const HealingReport& healing)
       std::unique_ptr<RunMetric> instance = each.make(run, metric);
       metrics_.push_back({std::move(metric), each.covers_later_phases, std::move(instance)});
     };
-    if (!each.is_on_demand) add(metric_from(each.info));
+    const bool is_usual = each.is_measured_unasked(scenario);
+    if (is_usual) add(metric_from(each.info));
     for (const Metric& asked : asked_instances_of(each, scenario)) {
-      if (each.is_on_demand || !asked.selection().empty()) add(asked);
+      if (!is_usual || !asked.selection().empty()) add(asked);
     }
   }
 }

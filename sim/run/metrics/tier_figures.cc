@@ -33,8 +33,14 @@ MetricValue amplification_of(const TierReport& tier, const MeasuredRun&) {
 MetricValue max_queue_of(const TierReport& tier, const MeasuredRun&) {
   return MetricValue::exact(tier.whole().max_queued);
 }
+MetricValue hit_ratio_of(const TierReport& tier, const MeasuredRun&) { return tier.hit_ratio(); }
 MetricValue p50_of(const TierReport& tier, const MeasuredRun&) { return tier.latency({1, 2}); }
 MetricValue p99_of(const TierReport& tier, const MeasuredRun&) { return tier.latency({99, 100}); }
+
+// These are the figures that a selection can apply to.
+bool is_of_answers(MetricUnit unit) {
+  return unit == MetricUnit::duration || unit == MetricUnit::share;
+}
 
 // A figure with a selection has a meter of its own.
 template <TierFigure Figure>
@@ -42,8 +48,7 @@ class OfTier final : public RunMetric, public RunListener {
  public:
   OfTier(const RunView& run, const Metric& metric)
       : group_(metric.figure().substr(0, metric.figure().rfind('.'))) {
-    const bool has_warmup =
-        metric.unit == MetricUnit::duration && run.scenario.measured_from() > Time{};
+    const bool has_warmup = is_of_answers(metric.unit) && run.scenario.measured_from() > Time{};
     if ((!metric.selection().empty() || has_warmup) && run.scenario.workload)
       meter_.emplace(run.scenario, selection_of(metric.selection(), run.scenario));
   }
@@ -71,7 +76,7 @@ struct RegisterTierFigure : RegisterMetric<OfTier<Figure>> {
             {.info = info,
              .rank = 200,
              .needs = MetricNeeds::tiers,
-             .tags = info.unit == MetricUnit::duration ? MetricTags::all : MetricTags::none,
+             .tags = is_of_answers(info.unit) ? MetricTags::all : MetricTags::none,
              .is_on_demand = true}) {}
 };
 
@@ -95,6 +100,12 @@ const RegisterTierFigure<amplification_of> tier_amplification(
 const RegisterTierFigure<max_queue_of> tier_max_queue(
     {"TIER.max_queue", MetricUnit::count,
      "The most requests that waited at the nodes of a tier at one time."});
+const RegisterTierFigure<hit_ratio_of> tier_hit_ratio(
+    {"TIER.hit_ratio",
+     MetricUnit::share,
+     "The share of the lookups in the caches of a tier that found their key.",
+     {},
+     /*higher_is_better=*/true});
 const RegisterTierFigure<p50_of> tier_p50(
     {"TIER.p50", MetricUnit::duration,
      "The median time from the arrival of an attempt at a tier to its answer. A failed attempt "

@@ -11,11 +11,7 @@ namespace {
 
 std::uint64_t requests_queued_at(NodeId node, const World& world) {
   if (!world.is_up(node)) return 0;
-  std::uint64_t queued = world.machine(node).cpu.waiting_requests();
-  for (const NodeMetric& metric : world.metrics(node)) {
-    if (metric.name == queued_requests) queued += metric.value;
-  }
-  return queued;
+  return world.machine(node).cpu.waiting_requests() + world.queue_length(node);
 }
 
 // Observers see an answer before its receiver handles it.
@@ -30,7 +26,7 @@ bool is_awaited_success(const Occurrence& received, bool is_replicated, const Wo
 }  // namespace
 
 TierMeter::TierMeter(const Scenario& scenario, RequestSelection selection)
-    : selection_(std::move(selection)) {
+    : selection_(std::move(selection)), servers_(scenario.server_count() + 1) {
   const std::vector<Group> groups = scenario.node_groups();
   for (const NodeGroup* group : tiers_from(scenario, scenario.workload_target())) {
     Tier& tier = tiers_.emplace_back();
@@ -38,7 +34,7 @@ TierMeter::TierMeter(const Scenario& scenario, RequestSelection selection)
     tier.report.answers = group->traits().forwarding != Forwarding::direct;
     tier.nodes = groups[static_cast<std::size_t>(group - scenario.groups.data())].nodes;
     tier.is_replicated = !group->traits().independent_nodes && !group->forwards();
-    for (const NodeId node : tier.nodes) tier_indices_[node] = tiers_.size() - 1;
+    for (const NodeId node : tier.nodes) servers_[node.value].tier = tiers_.size() - 1;
   }
 }
 
@@ -48,8 +44,15 @@ bool TierMeter::selects(const Occurrence& request, NodeId sender, const World& w
 }
 
 TierMeter::Tier* TierMeter::tier_of(NodeId node) {
-  const std::size_t* index = tier_indices_.find(node);
-  return index == nullptr ? nullptr : &tiers_[*index];
+  const std::size_t index = node.value < servers_.size() ? servers_[node.value].tier : SIZE_MAX;
+  return index == SIZE_MAX ? nullptr : &tiers_[index];
+}
+
+bool TierMeter::Tier::mark(RequestId request, std::uint64_t SeenRequests::* bits) {
+  const std::uint64_t bit = std::uint64_t{1} << request.sequence % 64;
+  request.sequence /= 64;
+  std::uint64_t& word = seen_requests[request].*bits;
+  return (std::exchange(word, word | bit) & bit) == 0;
 }
 
 void TierMeter::see(const Occurrence& seen, const World& world) {
@@ -57,15 +60,11 @@ void TierMeter::see(const Occurrence& seen, const World& world) {
   // later.
   read_queue(std::exchange(last_active_node_, seen.node), world);
   if (seen.what == OccurrenceKind::fired) return;
+  Tier* own = tier_of(seen.node);
   if (seen.what == OccurrenceKind::crashed) {
-    const auto lost =
-        std::erase_if(unanswered_, [&](const auto& each) { return each.second.node == seen.node; });
-    if (lost > 0 &&
-        selection_.has_outcome({FailureCause::of(FailureReason::connection_reset), seen.node}))
-      tier_of(seen.node)->report.ended.failed += lost;
+    if (own != nullptr) see_crash(*own, seen.node);
     return;
   }
-  Tier* own = tier_of(seen.node);
   Tier* other = tier_of(seen.peer);
   if (own == other) return;
   if (other != nullptr || seen.what == OccurrenceKind::dropped) track_transit(seen, world);
@@ -75,7 +74,7 @@ void TierMeter::see(const Occurrence& seen, const World& world) {
     if (!is_received && own != nullptr) see_answer_sent(*own, seen, world);
     if (is_received && other != nullptr && is_awaited_success(seen, other->is_replicated, world)) {
       const RequestId request = world.pools().answers()[seen.payload.slot].request;
-      other->present.good += !std::exchange(other->seen_requests[request], true);
+      other->present.good += other->mark(request, &SeenRequests::good);
     }
   } else if (seen.payload.type == Pools::request_type && is_received && own != nullptr) {
     see_request_received(*own, seen, world);
@@ -83,12 +82,24 @@ void TierMeter::see(const Occurrence& seen, const World& world) {
 }
 
 void TierMeter::read_queue(NodeId node, const World& world) {
-  Tier* tier = node ? tier_of(node) : nullptr;
+  Tier* tier = tier_of(node);
   if (tier == nullptr) return;
   const std::uint64_t queued = requests_queued_at(node, world);
   TierInterval& present = tier->present;
-  present.queued = present.queued - std::exchange(queue_lengths_[node], queued) + queued;
+  present.queued =
+      present.queued - std::exchange(servers_[node.value].queue_length, queued) + queued;
   present.max_queued = std::max(present.max_queued, present.queued);
+}
+
+void TierMeter::see_crash(Tier& tier, NodeId node) {
+  const bool counts =
+      selection_.has_outcome({FailureCause::of(FailureReason::connection_reset), node});
+  for (auto [request, arrivals] : std::exchange(tier.unanswered, {})) {
+    const auto lost =
+        std::erase_if(arrivals, [&](const Arrival& each) { return each.node == node; });
+    if (counts) tier.report.ended.failed += lost;
+    if (!arrivals.empty()) tier.unanswered[request] = std::move(arrivals);
+  }
 }
 
 void TierMeter::track_transit(const Occurrence& seen, const World& world) {
@@ -99,27 +110,27 @@ void TierMeter::track_transit(const Occurrence& seen, const World& world) {
                                  arrivals.empty() ? Time::max() : std::ranges::min(arrivals)};
     return;
   }
-  const auto transit = in_transit_.find(seen.message);
-  if (transit == in_transit_.end()) return;
-  if (seen.what == OccurrenceKind::held_up) transit->second.due = seen.at;
+  if (seen.what != OccurrenceKind::held_up && seen.what != OccurrenceKind::dropped) return;
+  Transit* transit = in_transit_.find(seen.message);
+  if (transit == nullptr) return;
+  if (seen.what == OccurrenceKind::held_up) transit->due = seen.at;
   if (seen.what != OccurrenceKind::dropped) return;
   // Every tier loses its share of messages at random, which says nothing about its latency.
   if (seen.reason != DropReason::lost &&
       selection_.has_outcome({FailureCause::of(FailureReason::timeout), seen.node}))
-    ++tier_of(transit->second.to)->report.ended.failed;
-  in_transit_.erase(transit);
+    ++tier_of(transit->to)->report.ended.failed;
+  in_transit_.take(seen.message);
 }
 
 void TierMeter::see_request_received(Tier& tier, const Occurrence& seen, const World& world) {
   const auto& requests = static_cast<const Pool<Request>&>(world.pools()[seen.payload]);
   const Request& request = requests[seen.payload.slot];
   ++tier.present.attempts;
-  if (tier.seen_requests.find(request.id) == nullptr) tier.seen_requests[request.id] = false;
-  const auto transit = in_transit_.extract(seen.message);
+  tier.report.requests += tier.mark(request.id, &SeenRequests::arrived);
+  const std::optional<Transit> transit = in_transit_.take(seen.message);
   if (!tier.report.answers || !selects(seen, seen.peer, world)) return;
-  unanswered_.emplace(std::pair(tier.nodes.front(), request.id),
-                      Arrival{seen.node, requests.path(seen.payload.slot),
-                              transit ? std::min(transit.mapped().due, seen.at) : seen.at});
+  tier.unanswered[request.id].push_back({seen.node, requests.path(seen.payload.slot),
+                                         transit ? std::min(transit->due, seen.at) : seen.at});
 }
 
 // An answer belongs to the attempt at its node with its ticket. A store may answer from another
@@ -127,20 +138,25 @@ void TierMeter::see_request_received(Tier& tier, const Occurrence& seen, const W
 void TierMeter::see_answer_sent(Tier& tier, const Occurrence& seen, const World& world) {
   const Answer& answer = world.pools().answers()[seen.payload.slot];
   const ReturnPath path = world.pools().path_of(seen.payload);
-  const auto [first, last] = unanswered_.equal_range({tier.nodes.front(), answer.request});
-  if (first == last) return;
-  const auto match = std::ranges::max_element(first, last, {}, [&](const auto& each) {
-    return std::pair(each.second.path == path, each.second.node == seen.node);
+  std::vector<Arrival>* arrivals = tier.unanswered.find(answer.request);
+  if (arrivals == nullptr) return;
+  const auto match = std::ranges::max_element(*arrivals, {}, [&](const Arrival& each) {
+    return std::pair(each.path == path, each.node == seen.node);
   });
-  const Duration latency = seen.at - match->second.at;
-  unanswered_.erase(match);
+  const Duration latency = seen.at - match->at;
+  arrivals->erase(match);
+  if (arrivals->empty()) tier.unanswered.take(answer.request);
   // A redirect to the leader ends nothing: the attempt that follows it counts.
   if (answer.response.outcome == Outcome::redirect && answer.response.leader) return;
-  if (answer.response.outcome != Outcome::ok) {
-    tier.report.ended.failed += selection_.has_outcome(answer.failure(seen.node));
-  } else if (selection_.has_outcome({})) {
-    tier.report.ended.answered.record(latency);
-  }
+  const bool is_ok = answer.response.outcome == Outcome::ok;
+  const bool is_degraded = is_ok && answer.header.failure;
+  if (!selection_.has_outcome(is_ok ? RequestFailure{} : answer.failure(seen.node), is_degraded))
+    return;
+  if (is_ok) tier.report.ended.answered.record(latency);
+  tier.report.ended.failed += !is_ok;
+  tier.present.degraded += is_degraded;
+  tier.present.lookups += answer.header.is_cache_hit.has_value();
+  tier.present.hits += answer.header.is_cache_hit == true;
 }
 
 void TierMeter::end_interval(const World& world) {
@@ -156,13 +172,13 @@ void TierMeter::end_interval(const World& world) {
 
 std::vector<TierReport> TierMeter::finish(const World& world) {
   if (world.now() > tiers_.front().present.from) end_interval(world);
-  for (const auto& [request, arrival] : unanswered_)
-    tier_of(arrival.node)->report.unanswered.record(world.now() - arrival.at);
   for (const auto& [message, transit] : in_transit_)
     tier_of(transit.to)->report.unanswered.record(world.now() - transit.sent);
   std::vector<TierReport> reports;
   for (Tier& tier : tiers_) {
-    tier.report.requests = tier.seen_requests.size();
+    for (const auto& [request, arrivals] : tier.unanswered) {
+      for (const Arrival& each : arrivals) tier.report.unanswered.record(world.now() - each.at);
+    }
     reports.push_back(std::move(tier.report));
   }
   return reports;

@@ -4,8 +4,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
-#include <utility>
 #include <vector>
 
 #include "sim/base/hash_map.h"
@@ -20,7 +18,7 @@ namespace ballast {
 class TierMeter final : public RunListener {
  public:
   // The selection picks attempts by their operation, their sender, and the time of their arrival.
-  // Only the latencies are valid then. REQUIRES a validated scenario with a workload.
+  // Only the figures of answers are valid then. REQUIRES a validated scenario with a workload.
   explicit TierMeter(const Scenario& scenario, RequestSelection selection = {});
 
   OccurrenceMask wants() const override {
@@ -37,18 +35,30 @@ class TierMeter final : public RunListener {
   }
 
  private:
+  struct Arrival {
+    NodeId node;
+    ReturnPath path;
+    Time at;
+  };
+  // Has a bit for each of 64 successive requests of a session.
+  struct SeenRequests {
+    std::uint64_t arrived = 0;
+    std::uint64_t good = 0;
+  };
   struct Tier {
     TierReport report;
     std::vector<NodeId> nodes;
     bool is_replicated = false;  // One node may answer a request that another has received.
     TierInterval present;
-    // Says for each request that has arrived whether it has counted as good.
-    HashMap<RequestId, bool> seen_requests;
+    HashMap<RequestId, SeenRequests> seen_requests;
+    HashMap<RequestId, std::vector<Arrival>> unanswered;  // The attempts come oldest first.
+
+    // Sets the request's bit, and returns whether that is new.
+    bool mark(RequestId request, std::uint64_t SeenRequests::* bits);
   };
-  struct Arrival {
-    NodeId node;
-    ReturnPath path;
-    Time at;
+  struct Server {
+    std::size_t tier = SIZE_MAX;
+    std::uint64_t queue_length = 0;  // TierInterval::queued is their sum for a tier.
   };
   struct Transit {
     NodeId to;
@@ -62,18 +72,16 @@ class TierMeter final : public RunListener {
   bool selects(const Occurrence& request, NodeId sender, const World& world) const;
   Tier* tier_of(NodeId node);
   void read_queue(NodeId node, const World& world);
+  void see_crash(Tier& tier, NodeId node);
   void track_transit(const Occurrence& seen, const World& world);
   void see_request_received(Tier& tier, const Occurrence& seen, const World& world);
   void see_answer_sent(Tier& tier, const Occurrence& seen, const World& world);
 
   RequestSelection selection_;
   std::vector<Tier> tiers_;
-  HashMap<NodeId, std::size_t> tier_indices_;
-  HashMap<NodeId, std::uint64_t> queue_lengths_;  // TierInterval::queued is their sum for a tier.
+  std::vector<Server> servers_;  // The index is the node's number.
   NodeId last_active_node_;
-  std::map<std::uint64_t, Transit> in_transit_;  // The key is the number of a request's message.
-  // Holds the attempts without an answer, by the tier's first node and the request, oldest first.
-  std::multimap<std::pair<NodeId, RequestId>, Arrival> unanswered_;
+  HashMap<std::uint64_t, Transit> in_transit_;  // The key is the number of a request's message.
 };
 
 }  // namespace ballast

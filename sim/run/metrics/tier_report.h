@@ -18,6 +18,9 @@ struct TierInterval {
   std::uint64_t good = 0;        // This many successes reached a caller that still waited for them.
   std::uint64_t queued = 0;      // This many requests waited at the tier's nodes at the time `to`.
   std::uint64_t max_queued = 0;  // At most this many waited at any time of the interval.
+  std::uint64_t lookups = 0;     // This many answers came after a look into the node's cache.
+  std::uint64_t hits = 0;        // The cache had the key for this many of them.
+  std::uint64_t degraded = 0;    // This many successes lacked the answer to an optional call.
 };
 
 struct TierReport {
@@ -36,6 +39,12 @@ struct TierReport {
   MetricValue amplification() const {
     return MetricValue::quotient(MetricUnit::number, whole().attempts, requests);
   }
+  MetricValue hit_ratio() const {
+    const TierInterval sum = whole();
+    if (sum.lookups == 0)
+      return MetricValue{}.because("no_lookups", "no request has looked into a cache of " + group);
+    return MetricValue::quotient(MetricUnit::share, sum.hits, sum.lookups);
+  }
   // Returns a percentile of the attempts, among which a failed one ranks above every success.
   MetricValue latency(Ratio share) const;
   MetricValue no_answers() const;
@@ -45,6 +54,9 @@ struct TierReport {
     for (const TierInterval& each : intervals) {
       sum.attempts += each.attempts;
       sum.good += each.good;
+      sum.lookups += each.lookups;
+      sum.hits += each.hits;
+      sum.degraded += each.degraded;
       sum.max_queued = std::max(sum.max_queued, each.max_queued);
     }
     return sum;
