@@ -24,7 +24,7 @@ constexpr std::string_view how_to_run_servers =
     R"(to run a real program, give its command as "server", as in "server": "python3 app.py")";
 
 // Compose, Kubernetes and systemd have these keys for what a group calls "server".
-constexpr std::array command_keys{"command", "cmd", "entrypoint", "exec", "run", "binary", "image"};
+constexpr std::array command_keys{"command", "cmd", "entrypoint", "exec", "run", "binary"};
 
 void report_missing_algorithm(const Value& group, ObjectReader& object, Reader& r) {
   if (!group.is(Value::Kind::object)) return;
@@ -97,7 +97,8 @@ std::vector<TypeInfo> config_infos() {
 // A program takes the place of the algorithm, and brings keys of its own.
 struct NodeGroup::AlgorithmCodec {
   static void prepare(NodeGroup& group, KeyContext& in) {
-    if (in.object.take("server") != nullptr || in.object.take("program") != nullptr) {
+    if (in.object.take("server") != nullptr || in.object.take("program") != nullptr ||
+        in.object.take("image") != nullptr) {
       programs().read(in.parent, *in.nodes, in.object, group, in.r);
     } else if (in.parent.find("algorithm") == nullptr) {
       in.object.fail();

@@ -47,7 +47,10 @@ const Programs& programs() { return *registered_programs(); }
 RegisterPrograms::RegisterPrograms(const Programs& programs) { registered_programs() = &programs; }
 
 const Value* command_of(const Value& group) {
-  return group.find(group.find("server") != nullptr ? "server" : "program");
+  for (const char* key : {"server", "program", "image"}) {
+    if (const Value* found = group.find(key)) return found;
+  }
+  return nullptr;
 }
 
 std::vector<Value*> groups_in(Value& scenario) {
@@ -77,7 +80,8 @@ void replace_program(Value& scenario, const std::string& command, Problems& prob
     });
   }
   const Position at{problems.add_source("--program")};
-  set_member(group, group.find("server") != nullptr ? "server" : "program", command, at);
+  const bool is_server = group.find("server") != nullptr || group.find("image") != nullptr;
+  set_member(group, is_server ? "server" : "program", command, at);
   set_member(group, "directory", std::string(start_directory), at);
 }
 

@@ -24,7 +24,8 @@ namespace {
 // Builds the tree from the parser's events, so that each value keeps its place.
 class YamlTree final : public YAML::EventHandler {
  public:
-  YamlTree(std::uint32_t source, std::size_t& bytes) : source_(source), bytes_(bytes) {}
+  YamlTree(std::uint32_t source, std::size_t& bytes, YamlNulls nulls)
+      : source_(source), nulls_(nulls), bytes_(bytes) {}
 
   Position position(const YAML::Mark& mark) const {
     return {source_, static_cast<std::uint32_t>(mark.line + 1),
@@ -104,7 +105,7 @@ class YamlTree final : public YAML::EventHandler {
   }
 
   // A member of the object itself wins over a merged one, and an earlier merge over a later one.
-  static std::vector<Value> members_of(std::vector<Value> keys_and_values) {
+  std::vector<Value> members_of(std::vector<Value> keys_and_values) const {
     std::vector<Value> members, merged;
     std::map<std::string, bool> seen;
     for (std::size_t i = 0; i + 1 < keys_and_values.size(); i += 2) {
@@ -118,7 +119,7 @@ class YamlTree final : public YAML::EventHandler {
       value.key_at = key.at;
       if (key.text == "<<") {
         merged = value.is(Value::Kind::array) ? value.children : std::vector{value};
-      } else if (!value.is(Value::Kind::null)) {
+      } else if (!value.is(Value::Kind::null) || nulls_ == YamlNulls::kept) {
         members.push_back(std::move(value));
       }
     }
@@ -137,6 +138,7 @@ class YamlTree final : public YAML::EventHandler {
   }
 
   std::uint32_t source_;
+  YamlNulls nulls_;
   std::vector<Open> open_ = {{{Value::Kind::array}}};
   std::map<YAML::anchor_t, Value> anchors_;
   int document_start_ = -1;
@@ -147,8 +149,8 @@ class YamlTree final : public YAML::EventHandler {
 }  // namespace
 
 std::optional<Value> parse_yaml(std::string_view text, std::string_view name, Problems& problems,
-                                std::size_t& bytes) {
-  YamlTree tree(problems.add_source(std::string(name), text), bytes);
+                                std::size_t& bytes, YamlNulls nulls) {
+  YamlTree tree(problems.add_source(std::string(name), text), bytes, nulls);
   std::istringstream stream{std::string(text)};
   try {
     for (YAML::Parser parser(stream); parser.HandleNextDocument(tree);) {
@@ -167,18 +169,18 @@ std::optional<Value> parse_yaml(std::string_view text, std::string_view name, Pr
 
 namespace {
 
-void turn_scalars_into_strings(Value& v) {
+void turn_scalars_into_strings(Value& v, YamlNulls nulls) {
   if (v.is(Value::Kind::boolean)) v.text = v.truth ? "true" : "false";
   if (v.is(Value::Kind::boolean) || v.is(Value::Kind::number)) v.kind = Value::Kind::string;
-  if (v.is(Value::Kind::object))
+  if (v.is(Value::Kind::object) && nulls == YamlNulls::left_out)
     std::erase_if(v.children, [](const Value& each) { return each.is(Value::Kind::null); });
-  for (Value& child : v.children) turn_scalars_into_strings(child);
+  for (Value& child : v.children) turn_scalars_into_strings(child, nulls);
 }
 
 }  // namespace
 
 std::optional<Value> parse_yaml(std::string_view text, std::string_view name, Problems& problems,
-                                std::size_t& /*bytes*/) {
+                                std::size_t& /*bytes*/, YamlNulls nulls) {
   const std::size_t first = text.find_first_not_of(" \t\r\n");
   if (first == std::string_view::npos || text[first] != '{') {
     problems.add(ErrorCode::not_in_build, {problems.add_source(std::string(name)), 0, 0},
@@ -188,7 +190,7 @@ std::optional<Value> parse_yaml(std::string_view text, std::string_view name, Pr
   }
   std::optional<Value> document = parse_json(text, name, problems);
   if (!document) return std::nullopt;
-  turn_scalars_into_strings(*document);
+  turn_scalars_into_strings(*document, nulls);
   return Value{.kind = Value::Kind::array, .children = {std::move(*document)}};
 }
 

@@ -212,7 +212,7 @@ Child::Child(const Launch& launch, const ChildOptions& options) : timeout_(launc
   // Python otherwise orders a set of strings differently in each process.
   add_variable(environment, "PYTHONHASHSEED=0");
   for (const std::string_view name : usual_environment) {
-    pass_on_variable(environment, std::string(name));
+    if (launch.image.empty()) pass_on_variable(environment, std::string(name));
   }
   for (const std::string& name : launch.environment) pass_on_variable(environment, name);
   // A sweep with many jobs needs more than the usual 1,024 descriptors.

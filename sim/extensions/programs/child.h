@@ -91,6 +91,10 @@ struct Launch {
   std::vector<std::pair<std::string, std::string>> values = {};
   // A recorded run had this PATH, and not the user's present one. It is empty otherwise.
   std::string search_path = {};
+  // A server may have an image; see Image::at(). The other two then replace its defaults.
+  std::string image = {};
+  std::string user = {};
+  std::string working_directory = {};
   const std::map<std::string, std::string>& final_variables() const {
     return expanded_variables.empty() ? variables : expanded_variables;
   }

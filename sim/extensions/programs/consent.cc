@@ -32,6 +32,7 @@ void require_consent(const Launch& launch) {
   }
   for (const auto& [name, value] : launch.variables)
     variables += ", with " + name + "=" + visible(value);
+  if (!launch.image.empty()) variables += ", from the image " + visible(launch.image);
   if (!launch.search_path.empty()) variables += ", with PATH=" + visible(launch.search_path);
   throw ProgramError{not_allowed,
                      ": " + visible(joined(possible_commands(launch), ", or ")) + " (in " +

@@ -13,6 +13,7 @@
 #include "sim/extensions/programs/conversation.h"
 #include "sim/extensions/programs/dialect.h"
 #include "sim/extensions/programs/host/guest.h"
+#include "sim/extensions/programs/images/image.h"
 #include "sim/extensions/programs/item.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/needs.h"
@@ -39,6 +40,10 @@ constexpr Limits answer_timeouts{1'000'000, 25'000'000'000};
 
 bool has_program(const Value& group) { return command_of(group) != nullptr; }
 
+bool is_server(const Value& group) {
+  return group.find("server") != nullptr || group.find("image") != nullptr;
+}
+
 // The path from the current directory; empty if there is no such directory.
 std::string path_from_here(const fs::path& directory) {
   std::error_code ignored;
@@ -46,9 +51,11 @@ std::string path_from_here(const fs::path& directory) {
   return fs::proximate(directory, ignored).string();
 }
 
-bool holds_program(const fs::path& directory, const std::string& command) try {
+bool holds_program(const fs::path& directory, const Value& group) try {
   std::error_code ignored;
-  for (const std::string& word : external::words_of(command)) {
+  if (const Value* image = group.find("image"))
+    return fs::exists(directory / image->text.substr(0, image->text.find('#')), ignored);
+  for (const std::string& word : external::words_of(command_of(group)->text)) {
     if (!word.starts_with('/') && fs::is_regular_file(directory / word, ignored)) return true;
   }
   return false;
@@ -59,7 +66,7 @@ bool holds_program(const fs::path& directory, const std::string& command) try {
 // Finds the directory that a result from `file` has recorded. The result may be read elsewhere, so
 // this tries ever shorter ends of the path, below the current directory and below the folders
 // above the file. The first that holds a file of the command wins, or else the first that exists.
-std::string relocated(std::string path, const std::string& command, const std::string& file) {
+std::string relocated(std::string path, const Value& group, const std::string& file) {
   std::error_code ignored;
   std::vector<fs::path> bases{"."};
   for (fs::path up = fs::weakly_canonical(fs::absolute(file, ignored), ignored);
@@ -71,7 +78,7 @@ std::string relocated(std::string path, const std::string& command, const std::s
   for (bool whole = true;; whole = false) {
     for (const fs::path& base : bases) {
       const std::string found = path_from_here(base / path);
-      if (!found.empty() && holds_program(found, command)) return found;
+      if (!found.empty() && holds_program(found, group)) return found;
       if (existing.empty() && (whole || !path.empty())) existing = found;
     }
     if (path.empty()) return existing;
@@ -84,14 +91,13 @@ std::string relocated(std::string path, const std::string& command, const std::s
 std::string directory_of(const Value& group, const std::string& file) {
   const Value* given = group.find("directory");
   const std::string path = given == nullptr ? "." : given->text;
-  const std::string& command = command_of(group)->text;
   // A typed program, whose position has no line, runs here and never beside a stranger's file.
   if (path == start_directory && given->at.line == 0) return ".";
   if ((path + "/").starts_with(std::string(start_directory) + "/")) {
-    return relocated(path.substr(std::min(start_directory.size() + 1, path.size())), command, file);
+    return relocated(path.substr(std::min(start_directory.size() + 1, path.size())), group, file);
   }
   if (!path.starts_with('/')) return path_from_here(fs::path(file).parent_path() / path / ".");
-  return path_from_here(path).empty() ? relocated(path, command, file) : path;
+  return path_from_here(path).empty() ? relocated(path, group, file) : path;
 }
 
 std::string recorded_directory(const external::Launch& launch) {
@@ -126,6 +132,9 @@ void write_launch(JsonWriter& w, const external::Launch& launch) {
     write_json(w.key("environment"), launch.environment);
   }
   if (!launch.search_path.empty()) w.member("search_path", launch.search_path);
+  if (!launch.image.empty()) w.member("image", launch.image);
+  if (!launch.user.empty()) w.member("user", launch.user);
+  if (!launch.working_directory.empty()) w.member("working_directory", launch.working_directory);
   if (launch.protocol != usual.protocol) w.member("protocol", launch.protocol);
   if (launch.threads && launch.server.empty()) w.member("threads", true);
   if (launch.timeout != usual.timeout) write_json(w.key("timeout"), launch.timeout);
@@ -180,7 +189,8 @@ SweptGroup counterpart(const Value& group, const std::string& scenario_name,
 
 bool is_variable_name(std::string_view name) {
   const auto fits = [](char c) {
-    return c == '_' || (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
+    return c == '_' || c == '.' || c == '-' || (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') ||
+           (c >= 'a' && c <= 'z');
   };
   return !name.empty() && std::all_of(name.begin(), name.end(), fits);
 }
@@ -225,9 +235,38 @@ void read_environment(const Value& group, ObjectReader& object, external::Launch
   }
 }
 
+// Without "server", the command is the image's. Returns false after an error.
+bool read_image(const Value& group, ObjectReader& object, external::Launch& launch, Reader& r) try {
+  object.may_have("image", launch.image);
+  object.may_have("user", launch.user);
+  object.may_have("working_directory", launch.working_directory);
+  for (const char* key : {"user", "working_directory"}) {
+    if (launch.image.empty() && group.find(key) != nullptr)
+      return r.error(ErrorCode::conflict, group.find(key)->key_at,
+                     formatted(R"({}.{} needs an "image")", r.path(), key));
+  }
+  const Value* given = group.find("image");
+  if (given == nullptr) return true;
+  if (launch.image.empty() || group.find("program") != nullptr)
+    return r.error(ErrorCode::wrong_value, given->at,
+                   formatted(R"({}.image needs a path, and its command is "server")", r.path()));
+  const Value& defaults = external::Image::of(launch)->defaults();
+  launch.search_path.clear();
+  if (group.find("server") != nullptr) return true;
+  std::vector<std::string> words = external::texts_of(external::get(defaults, "Entrypoint"));
+  words.append_range(external::texts_of(external::get(defaults, "Cmd")));
+  launch.command = external::command_from(words);
+  return !words.empty() ||
+         r.error(ErrorCode::missing_key, given->at,
+                 formatted(R"({} needs "server", because its image has no command)", r.path()));
+} catch (const external::ProgramError& error) {
+  return r.error(ErrorCode::cannot_read, group.find("image")->at,
+                 formatted("{}{}", r.path(), error.detail));
+}
+
 // Reads the keys that say how Ballast talks to the program. Returns false after an error.
 bool read_manner(const Value& group, ObjectReader& object, external::Launch& launch, Reader& r) {
-  if (group.find("server") != nullptr) {
+  if (is_server(group)) {
     launch.threads = true;
     launch.server = external::read_server(group, object, r).value_or("");
     external::add_all_placeholder_values(launch, group);
@@ -246,10 +285,10 @@ bool read_manner(const Value& group, ObjectReader& object, external::Launch& lau
 // host from its first instruction on, as a server's client does. Returns false if it cannot.
 bool confine_beside_servers(const Value& group, const Value& nodes, external::Launch& launch,
                             Reader& r) {
-  const auto is_server = [](const Value& each) {
-    return !is_comment_key(each.key) && each.find("server") != nullptr;
+  const auto has_servers = [](const Value& each) {
+    return !is_comment_key(each.key) && is_server(each);
   };
-  if (is_server(group) || std::ranges::none_of(nodes.children, is_server)) return true;
+  if (is_server(group) || std::ranges::none_of(nodes.children, has_servers)) return true;
   if (launch.protocol != external::Launch{}.protocol ||
       (!launch.threads && group.find("threads") != nullptr)) {
     return r.error(
@@ -351,7 +390,11 @@ class ExternalPrograms final : public Programs {
     return std::ranges::count(external::codes_of_malformed_answers, code) > 0;
   }
   bool fit_to_template(Scenario& scenario, Position at, Reader& r) const override {
-    return external::fit_to_template(scenario, at, r);
+    try {
+      return external::fit_to_template(scenario, at, r);
+    } catch (const external::ProgramError& error) {
+      return r.error(error.error_code(), at, error.text());  // An image cannot be unpacked.
+    }
   }
   std::unique_ptr<WorkloadDriver> make_driver(const Scenario& scenario) const override {
     return std::make_unique<external::Composer>(scenario);
@@ -424,7 +467,8 @@ void ExternalPrograms::read(const Value& value, const Value& nodes, ObjectReader
   if (launch.search_path == external::users_search_path()) launch.search_path.clear();
   object.may_have("timeout", launch.timeout, answer_timeouts);
   object.may_have("check_determinism", check_determinism);
-  if (!read_manner(value, object, launch, r)) return object.fail();
+  const bool has_command = read_image(value, object, launch, r);
+  if (!read_manner(value, object, launch, r) || !has_command) return object.fail();
   if (!confine_beside_servers(value, nodes, launch, r)) return object.fail();
   if (const Value* algorithm = value.find("algorithm")) {
     r.error(ErrorCode::conflict, algorithm->key_at,
@@ -577,7 +621,16 @@ std::vector<FieldInfo> ExternalPrograms::fields() const {
                           "false"),
       FieldInfo::optional("server", type_info<std::string>(),
                           "In place of an algorithm: the command of an unmodified server, such as "
-                          "your own service or etcd; see scenarios/guide/how-to/servers.md.")};
+                          "your own service or etcd; see scenarios/guide/how-to/servers.md."),
+      FieldInfo::optional(
+          "image", type_info<std::string>(),
+          "For a server: its root, as an archive of `docker save`, an OCI layout or "
+          "a folder. \"FILE#NAME\" chooses one of several. It gives the defaults "
+          "of `server`, `environment` and the next two."),
+      FieldInfo::optional("user", type_info<std::string>(),
+                          "With an image: the user of the command, as USER or USER:GROUP."),
+      FieldInfo::optional("working_directory", type_info<std::string>(),
+                          "With an image: the folder in which the command begins.")};
   std::ranges::copy(type_info<external::ServerSpec>().fields, std::back_inserter(all));
   return all;
 }
@@ -592,6 +645,7 @@ std::string ExternalPrograms::scenario_file_of(const Value& recorded, const Valu
     if (!has_program(group)) continue;
     mark.folder = directory_of(group, file);
     mark.command = command_of(group)->text;
+    if (group.find("image") != nullptr) continue;
     const std::vector<std::string> words = external::words_of(mark.command);
     for (const std::string& word : words) {
       const bool is_in_path = &word == words.data() && !word.contains('/');

@@ -96,6 +96,10 @@ std::string_view package_of(std::string_view name) {
 }
 
 void add_needs(const Value& group, const std::string& directory, SoftwareNeeds& needs) {
+  if (group.find("image") != nullptr) {
+    needs.packages.insert("libarchive-dev");
+    return add_program(get(get(group, "client"), "program"), needs);
+  }
   add_packages_within(group, directory, needs);
   for (const Value* command : {&get(group, "program"), &get(group, "server"), &get(group, "join"),
                                &get(get(group, "client"), "program")})

@@ -13,6 +13,7 @@
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/sdk/messages.h"
 #include "sim/extensions/programs/servers/site.h"
+#include "sim/extensions/programs/servers/start_order.h"
 #include "sim/extensions/programs/templates/command_runner.h"
 #include "sim/protocol/host/program_report.h"
 
@@ -88,8 +89,11 @@ class ProgramNode final : public Process, public ProgramView {
     return left;
   }
 
+  bool is_idle() const { return is_idle_; }
+
   void start(StepContext& context) override {
     take_kept_disk(context.self);
+    if (stays_idle(context)) return;
     booted_ = context.monotonic;
     if (server() != nullptr) begin_as_member_or_spare(context);
     JsonWriter w = begin_event("boot", context);
@@ -119,6 +123,7 @@ class ProgramNode final : public Process, public ProgramView {
   }
 
   void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
+    if (is_idle_) return;
     Pools& pools = *context.pools;
     if (settings_.site && SocketBridge::takes(pools, payload)) {
       JsonWriter w = begin_event("socket", context);
@@ -162,11 +167,12 @@ class ProgramNode final : public Process, public ProgramView {
   }
 
   void fire(std::uint32_t timer, StepContext& context) override {
+    if (is_idle_) return start_late(context);
     ask(begin_event("timer", context).member("timer", algorithm_.timers[timer]), context);
   }
 
   bool stop(StepContext& context) override {
-    if (!settings_.program->hello().handles_stop) return false;
+    if (!settings_.program->hello().handles_stop || is_idle_) return false;
     is_stopping_ = true;
     JsonWriter w = begin_event("stop", context);
     ask(w, context);
@@ -403,6 +409,28 @@ class ProgramNode final : public Process, public ProgramView {
     attributes_ = first_attributes_ = disk.attributes;
   }
 
+  // A server has no process while it waits for its first start, or when it has done its one job.
+  bool stays_idle(StepContext& context) {
+    constexpr Duration time_between_looks = 50_ms;
+    if (server() == nullptr || !settings_.has_order_of_starts) return false;
+    const ReadyNodes ready(*context.pools);
+    const bool must_wait = std::ranges::any_of(server()->after, [&](const std::string& group) {
+      return !std::ranges::all_of(settings_.site->nodes_of(group),
+                                  [&](NodeId node) { return ready.contains(node); });
+    });
+    is_idle_ = must_wait || (server()->runs_once && ready.contains(context.self));
+    if (!must_wait) return is_idle_;
+    state_ = R"({"starting":true})";
+    context.effects->timers.push_back(
+        {timer_count() - 1, false, time_between_looks, time_between_looks});
+    return true;
+  }
+
+  void start_late(StepContext& context) try { start(context); } catch (const ProgramError& error) {
+    context.effects->broken_rule = {error.rule, error.detail, error.evidence, error.quote, true};
+    failed_ = true;
+  }
+
   void write_survived_gaps(JsonWriter& w) const {
     std::vector<std::string> gaps;
     std::ranges::set_union(settings_.survived_gaps, report_.survived_gaps,
@@ -608,6 +636,7 @@ class ProgramNode final : public Process, public ProgramView {
 
   // Without `join`, a removed server would only end again.
   Duration time_until_restart() const {
+    if (is_done_) return 1_us;  // It then stays idle.
     constexpr Duration for_good = 86'400_s;
     const bool stays_out = server()->join.empty() && !is_spare_ && has_ended_outside_;
     return server()->restart.value_or(stays_out ? for_good : server()->max_timeout);
@@ -669,13 +698,17 @@ class ProgramNode final : public Process, public ProgramView {
     if (const Value* why = answer.find("real_change"))
       throw ProgramError{changes_real_file, why->text};
     const Value* ended = answer.find("ended");
+    const bool is_done = server() != nullptr && server()->runs_once && !is_stopping_ &&
+                         answer.find("succeeded") != nullptr;
+    if (server() != nullptr && settings_.has_order_of_starts && (is_done || is_ready()))
+      ReadyNodes(*context.pools).add(context.self);
     if (ended == nullptr) return note_joining();
     const std::string& words = get(answer, "last_words").text;
     const FailureName failure =
         FailureName::of_server_end({words, answer.find("distinct_words") != nullptr});
     // The last words before a signal need not name its cause.
     const bool is_crash = answer.find("signal") != nullptr;
-    if (answer.find("stopped") == nullptr && !accept_end_of_outsider(answer, context) &&
+    if (answer.find("stopped") == nullptr && !is_done && !accept_end_of_outsider(answer, context) &&
         !server()->restart && !accept_giving_up(answer, context.monotonic) &&
         (is_crash || !set_aside(failure))) {
       context.effects->broken_rule = {.rule = server_ended,
@@ -687,6 +720,7 @@ class ProgramNode final : public Process, public ProgramView {
     }
     // The last writes leave in this step, and the next one ends the process.
     has_ended_ = true;
+    is_done_ = is_done;
     context.effects->timers.push_back({timer_count() - 1, false, {}, {}});
   }
 
@@ -730,6 +764,8 @@ class ProgramNode final : public Process, public ProgramView {
   bool has_ended_outside_ = false;
   std::ptrdiff_t removals_at_boot_ = 0;
   std::ptrdiff_t removals_before_joining_ = 0;
+  bool is_idle_ = false;
+  bool is_done_ = false;  // See ServerSpec::runs_once.
   bool is_stopping_ = false;
   bool has_ended_ = false;
   bool is_thawing_ = false;
@@ -747,6 +783,8 @@ std::unique_ptr<Process> make_node(const Settings& settings) {
 void begin_with_disks(Process& node, const DisksByNode& disks) {
   dynamic_cast<ProgramNode&>(node).begin_with(disks);
 }
+
+bool is_idle(const ProgramView& node) { return dynamic_cast<const ProgramNode&>(node).is_idle(); }
 
 LeftFiles files_left_by(const ProgramView& node) {
   return dynamic_cast<const ProgramNode&>(node).left_files();

@@ -23,7 +23,9 @@ struct LeftFiles {
   NodeDisk disk;
   std::set<std::string> changed_paths;
 };
-// REQUIRES the Process::program() of such a node.
+// Both REQUIRE the Process::program() of such a node. An idle server has no process, because it
+// waits for others or has run once.
+bool is_idle(const ProgramView& node);
 LeftFiles files_left_by(const ProgramView& node);
 
 }  // namespace ballast::external

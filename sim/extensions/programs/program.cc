@@ -9,6 +9,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/extensions/programs/answer.h"
+#include "sim/extensions/programs/images/image.h"
 #include "sim/extensions/programs/node.h"
 #include "sim/extensions/programs/servers/site.h"
 
@@ -68,6 +69,7 @@ bool fold_file(Fingerprint& all, const std::filesystem::path& path) {
 
 // Returns the files that the words of the command name or, if there is none, the program in PATH.
 std::vector<std::string> files_of_command(const Launch& launch) {
+  if (!launch.image.empty()) return {};
   std::vector<std::string> files;
   const auto add_if_file = [&](const std::filesystem::path& name) {
     std::error_code ignored;
@@ -174,11 +176,16 @@ std::string Settings::connect(const Peers& peers) {
   const auto is_server = [](const PeerGroup& group) { return server_in(*group.config) != nullptr; };
   if (program->launch().threads && std::ranges::any_of(peers.groups, is_server))
     site = std::make_shared<Site>(peers);
+  has_order_of_starts = std::ranges::any_of(peers.groups, [](const PeerGroup& group) {
+    const ServerSpec* spec = server_in(*group.config);
+    return spec != nullptr && (!spec->after.empty() || spec->runs_once);
+  });
   return {};
 }
 
 std::uint64_t digest_of(const Launch& launch) {
   Fingerprint all;
+  if (const Image* image = Image::of(launch)) fold(all, image->digest());
   for (const std::string& path : files_of_command(launch)) fold_file(all, path);
   return all.value();
 }

@@ -141,6 +141,8 @@ struct Settings : AlgorithmConfig {
   std::optional<std::vector<TemplateCommand>> commands;
   std::string groups = "{}";         // JSON, for `boot`
   std::shared_ptr<const Site> site;  // null unless the program has a network
+  // Some group of the scenario has `after` or `runs_once`, so the nodes keep ReadyNodes.
+  bool has_order_of_starts = false;
   Listener* listener = nullptr;
 };
 

@@ -63,6 +63,7 @@ std::vector<std::string> entries_of(const external::Launch& launch) {
   write_json(w.key("environment"), launch.environment);
   for (const auto& [name, value] : launch.variables) w.member("value of " + name, value);
   if (!launch.search_path.empty()) w.member("search_path", launch.search_path);
+  if (!launch.image.empty()) w.member("image", launch.image);
   if (!launch.server.empty()) write_json(w.key("files"), files_of(launch));
   // The same command as a `program` would run on the real disk.
   if (!launch.client_of.empty()) w.member("client", true);
@@ -100,6 +101,7 @@ bool user_agrees(const external::Launch& launch) {
   for (const std::string& command : external::possible_commands(launch))
     question += "  command      " + visible(command) + "\n";
   question += "  folder       " + visible(folder_of(launch)) + "\n";
+  if (!launch.image.empty()) question += "  image        " + visible(launch.image) + "\n";
   for (const std::string& name : launch.environment) {
     question += "  environment  " + visible(name) + "\n";
   }

@@ -6,6 +6,7 @@
 #include "sim/cli/commands.h"
 #include "sim/extensions/programs/commands/consent.h"
 #include "sim/extensions/programs/commands/conversation.h"
+#include "sim/extensions/programs/commands/import_compose.h"
 #include "sim/extensions/programs/commands/new.h"
 #include "sim/extensions/programs/program.h"
 
@@ -66,6 +67,7 @@ void add_programs(CommandSpec& command) {
     command.execute = validate_or_talk;
   }
   command.wrapper = execute_with_consent;
+  if (command.name == "import") add_compose(command);
 }
 
 const RegisterCommandEdit registered_edit{add_programs};

@@ -29,6 +29,8 @@ enum { segments_descriptor = 105 };
 #define BALLAST_RUNNER_FILE "/ballast-template/runner"
 #define BALLAST_STOP_FAULTS_FILE "/ballast-template/stop_faults"
 #define BALLAST_EVENTS_FILE "/ballast-template/events.jsonl"
+// This file has the words of `ready.command`, each with a zero byte at its end.
+#define BALLAST_PROBE_FILE "/ballast-template/probe"
 // The runner asks the host for what Linux lacks with these options of prctl().
 enum {
   // The caller and its later children do not belong to the server, and so do not keep the node up.
@@ -38,7 +40,7 @@ enum {
   runner_kill_session  // All processes of this session get SIGKILL.
 };
 // The runner reports on this stream. Each command writes to the stream with its own number.
-enum { runner_stream = 0 };
+enum { runner_stream = 0, probe_stream = 1 << 30 };
 // A server's log file is the stream -(process id * files_per_process + a number of the file). For
 // syslog and for the files of tee, which hold the lines of others, that id is 0.
 static const long long files_per_process = 1 << 24;
@@ -50,13 +52,18 @@ enum { guest_cpus = 2, guest_memory_kib = 4 << 20, max_listen_backlog = 4096, ma
 // A node's files may take this many bytes. A file or a folder also takes some for its name.
 enum { disk_size = 1 << 30, size_of_name = 4096 };
 
+// A node's symbolic link is a real file with this mode that holds the target, so that the kernel
+// never follows it out of the private folder.
+enum { mode_of_link_file = 0700 };
+
 // A question's `what` is usually the monotonic time until which the program waits. Its `number` is
 // then 0, unless the program is busy and only lets the world catch up. Other questions have one of
 // these values in `what`.
 enum {
   control_no_deadline = -1,  // The program waits for input only.
-  control_loaded = -2,       // The program starts. Its DebugTable has the address `number`.
-  control_refused = -3,      // The program has done what `text` says, and gets no answer.
+  // The program starts. Its DebugTable has the address `number`, and the answer has its ids.
+  control_loaded = -2,
+  control_refused = -3,  // The program has done what `text` says, and gets no answer.
   // The program syncs the inode `number`, or the folder with this path. The answer has a `ticket`.
   control_sync = -4,
   control_resized = -5,  // The file with the inode `number` now has this `size`.
@@ -69,15 +76,18 @@ enum {
   control_written = -9,
   control_mapped = -10,  // The file with the inode `number` can now change through memory.
   control_named = -11,   // The first path is new, and the second is gone. One may be empty.
-  control_copied = -12,  // The path is now a private copy of the machine's file.
-  control_stat = -13,    // The program asks for the attributes of the inode `number`.
-  control_chmod = -14,   // The file with the inode `number` now has the mode `size`.
-  control_utime = -15,   // The file with the inode `number` now has the modification time `at`.
+  // The path is now a private copy of the machine's file, or of the image's file `number`.
+  control_copied = -12,
+  // In the next three and control_chown, a negative inode is the number of a file of the image.
+  control_stat = -13,   // The program asks for the attributes of the inode `number`.
+  control_chmod = -14,  // The file with the inode `number` now has the mode `size`.
+  control_utime = -15,  // The file with the inode `number` now has the modification time `at`.
   // Only the host of a server sends the next four.
   // The node has opened its own file with this path and the inode `number`, or has missed it.
   control_opened = -16,
   control_executed = -17,  // A process runs the machine's file with this real path.
   // The node asks whether it may see a file of the machine, and gives its path and its real path.
+  // For a file of the image, the result is its number.
   control_look = -18,
   control_real_change = -19,   // The node tries to change the machine's file with this path.
   control_warning = -20,       // A note's message and its code take the place of the two paths.
@@ -93,7 +103,9 @@ enum {
   control_flush = -28,  // This only carries the deferred calls.
   // The program has made a call that needed no question, so its timeout begins anew. Real time
   // decides when this is sent. It gets no answer, and changes nothing else.
-  control_progress = -29
+  control_progress = -29,
+  control_linked = -30,  // The path is a new symbolic link.
+  control_chown = -31  // The inode `number` now has the user `size` and the group `at`, unless -1.
 };
 
 // The simulator sends this signal to a process of a node while all of them wait. With the value 0,
@@ -182,6 +194,7 @@ struct ControlQuestion {
   long long wall;  // A question about a file gives the program's wall clock, in nanoseconds.
   long long deferred_bytes;
   char text[104];
+  unsigned user, group;  // A question about a file gives the effective ids of its process.
 };
 
 struct ControlAnswer {
@@ -203,7 +216,7 @@ struct ControlAnswer {
   // The bytes that end an answer begin with an address and a control message of these sizes.
   long long address_size, control_size;
   // These answer control_stat, whose `result` is the number of the file, or 0; see FileAttributes.
-  long long mode, modified, changed;
+  long long mode, modified, changed, user, group;
   // Such answers hold while this stays the same. Only control_written and control_resized change
   // them in silence: each sets both times of its file to its `wall`.
   long long attribute_edition;
@@ -214,6 +227,7 @@ struct ControlAnswer {
   long long preview_socket, preview_begin, preview_end;
   long long is_confined;  // A server or its client may start processes, and sees only software.
   long long is_server;    // The standard output of a server is its log.
+  long long has_links;    // The node's disk has had a symbolic link.
   char host_name[16];     // The name is empty if the program has no network.
 };
 

@@ -20,7 +20,9 @@ struct FileAttributes {
   // In nanoseconds on the program's wall clock: the last change of the content, and of anything.
   std::int64_t modified = 0;
   std::int64_t changed = 0;
-  BALLAST_DESCRIBE(FileAttributes, file, mode, modified, changed);
+  std::uint32_t user = 0;  // Only a node with an image shows these two.
+  std::uint32_t group = 0;
+  BALLAST_DESCRIBE(FileAttributes, file, mode, modified, changed, user, group);
 };
 
 // The net effect of a series of changes, on whichever files were installed before them. It has no

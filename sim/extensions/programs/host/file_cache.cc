@@ -22,6 +22,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t page_size = 4096;
+// The attributes of the image's files have numbers beyond those of the node's own.
+constexpr std::uint64_t image_numbers = std::uint64_t{1} << 30;
 constexpr Duration comparison_interval{5'000'000'000};
 
 std::string new_folder_name() {
@@ -85,7 +87,7 @@ FileCache::FileCache() : folder_(new_folder_name()) {}
 // the way get numbers too, so that a start script can remove or rename them.
 std::vector<FileChange> FileCache::install(const std::vector<InstalledFile>& files) {
   std::vector<FileChange> changes;
-  std::map<std::string, std::uint64_t> folders;
+  std::map<std::string, std::uint64_t>& folders = installed_folders_;
   const auto add = [&](const std::string& path, bool is_folder) {
     const std::string parent = parent_of(path);
     changes.push_back({.kind = FileChange::Kind::name,
@@ -118,9 +120,14 @@ FileCache::FileCache(const MachineSetup& setup, const NodeDisk& disk) : FileCach
   changed.add(disk.cached);
   last_number_ = std::max(last_number_, changed.last_file());
   restore_names(installed, changed);
+  for (const auto& [entry, change] : changed.names()) changed_entries_.insert(entry);
   for (const FileAttributes& each : disk.attributes) attributes_[each.file] = each;
   for (auto& [number, file] : files_) {
     if (file.is_folder) continue;
+    if (S_ISLNK(attributes_[number].mode)) {
+      require_success(fchmod(file.descriptor.get(), mode_of_link_file) == 0);
+      has_links_ = true;
+    }
     for (const DiskImage* image : {&installed, &changed}) {
       if (const auto* content = image->content_of(number)) restore_content(file, *content);
     }
@@ -168,7 +175,8 @@ std::vector<std::uint64_t> FileCache::files_for(std::string_view pattern) const 
   const std::string at_end = formatted("*/{}", pattern.substr(pattern.starts_with('/') ? 1 : 0));
   std::vector<std::uint64_t> numbers;
   for (const auto& [number, file] : files_) {
-    if (file.is_folder || lies_in_tmpfs(file.path)) continue;
+    if (file.is_folder || lies_in_tmpfs(file.path) || S_ISLNK(attributes_.at(number).mode))
+      continue;
     if (pattern == FileDamage::any_file
             ? file.was_written
             : fnmatch(at_end.c_str(), ("/" + file.path).c_str(), 0) == 0)
@@ -351,6 +359,7 @@ void FileCache::note_name(const std::string& added, const std::string& removed,
                     .removed = entry_of(removed)};
   // A rename between two names of one file does nothing.
   if (!removed.empty() && access((folder_ + removed).c_str(), F_OK) == 0) return;
+  changed_entries_.insert({change.added, change.removed});
   if (!added.empty()) {
     const bool replaces = entries_.contains(change.added);
     const std::uint64_t number_if_new = last_number_ + 1;
@@ -362,7 +371,9 @@ void FileCache::note_name(const std::string& added, const std::string& removed,
     change.is_folder = files_[change.file].is_folder;
     FileAttributes& attributes = attributes_[change.file];
     if (change.file == number_if_new)
-      attributes = {change.file, (change.is_folder ? S_IFDIR : S_IFREG) | mode, wall_};
+      attributes = {change.file,  (change.is_folder ? S_IFDIR : S_IFREG) | mode,
+                    wall_,        wall_,
+                    owner_.first, owner_.second};
     attributes.changed = wall_;
   }
   for (const std::string& path : {added, removed}) {
@@ -381,13 +392,59 @@ void FileCache::note_name(const std::string& added, const std::string& removed,
 void FileCache::note_copy(const std::string& path, std::uint32_t mode) {
   const Time now = std::exchange(now_, now_ - writeback_age);
   note_name(path, {}, mode);
+  now_ = now;
+  write_back_content(path);
+}
+
+void FileCache::write_back_content(const std::string& path) {
+  const Time now = std::exchange(now_, now_ - writeback_age);
   const struct stat status = status_of(folder_ + path);
   note_write(static_cast<std::int64_t>(status.st_ino), 0,
              static_cast<std::uint64_t>(status.st_size));
   now_ = now;
 }
 
+void FileCache::note_copy_from_image(const std::string& path, std::int64_t number) {
+  const FileAttributes* original = attributes_of(-number);
+  require_success(original != nullptr);
+  note_copy(path, 0);
+  FileAttributes& copy = *attributes_of(inode_at(folder_ + path));
+  const std::uint64_t own_number = copy.file;
+  copy = *original;
+  copy.file = own_number;
+  has_links_ |= S_ISLNK(copy.mode);
+}
+
+// A link that has survived a power loss has its target.
+void FileCache::note_link(const std::string& path) {
+  note_name(path, {}, S_IFLNK | ACCESSPERMS);
+  write_back_content(path);
+  has_links_ = true;
+}
+
+// No folder of an image is ever renamed, so the entries of its files stay the same.
+bool FileCache::has_changed_name(const std::string& path) const {
+  for (std::string each = path; each.size() > 1; each = parent_of(each)) {
+    const auto folder = installed_folders_.find(parent_of(each));
+    if (changed_entries_.contains(
+            entry_in(folder == installed_folders_.end() ? 0 : folder->second, each)))
+      return true;
+  }
+  return false;
+}
+
+void FileCache::note_image_file(const ImageFile& file) {
+  constexpr std::int64_t second = 1'000'000'000, latest = 9'000'000'000;
+  const std::int64_t time = std::clamp<std::int64_t>(file.modified, 0, latest) * second;
+  const std::uint64_t number = image_numbers + file.number;
+  attributes_.try_emplace(number, number, file.mode, time, time, file.user, file.group);
+}
+
 FileAttributes* FileCache::attributes_of(std::int64_t inode) {
+  if (inode < 0) {
+    const auto found = attributes_.find(image_numbers - static_cast<std::uint64_t>(inode));
+    if (found != attributes_.end()) return &found->second;
+  }
   if (const std::uint64_t number = number_of(inode)) return &attributes_[number];
   return unlinked_.contains(inode) ? &attributes_[unlinked_[inode]] : nullptr;
 }
@@ -413,6 +470,15 @@ void FileCache::note_mode(std::int64_t inode, std::uint32_t mode) {
   ++attribute_edition_;
   if (FileAttributes* attributes = attributes_of(inode)) {
     attributes->mode = (attributes->mode & S_IFMT) | mode;
+    attributes->changed = wall_;
+  }
+}
+
+void FileCache::note_owner(std::int64_t inode, std::int64_t user, std::int64_t group) {
+  ++attribute_edition_;
+  if (FileAttributes* attributes = attributes_of(inode)) {
+    if (user != -1) attributes->user = static_cast<std::uint32_t>(user);
+    if (group != -1) attributes->group = static_cast<std::uint32_t>(group);
     attributes->changed = wall_;
   }
 }
@@ -584,7 +650,11 @@ void FileCache::copy_to(const std::string& target) const try {
     const std::uint32_t mode = found != attributes_.end()
                                    ? found->second.mode
                                    : first_attributes(0, each.is_directory()).mode;
-    if (S_ISSOCK(mode)) continue;
+    if (S_ISLNK(mode)) {
+      const File& link = files_.at(found->first);
+      fs::create_symlink(read_bytes(link.descriptor, 0, link.size), copy);
+    }
+    if (S_ISSOCK(mode) || S_ISLNK(mode)) continue;
     each.is_directory() ? fs::create_directory(copy) : fs::copy_file(each.path(), copy);
     const std::uint32_t owner = each.is_directory() ? S_IRWXU : S_IRUSR | S_IWUSR;
     fs::permissions(copy, static_cast<fs::perms>((mode & ACCESSPERMS) | owner));

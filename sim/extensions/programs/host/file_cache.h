@@ -5,12 +5,14 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/host/disk.h"
+#include "sim/extensions/programs/images/tree.h"
 #include "sim/protocol/host/process.h"
 
 namespace ballast::external {
@@ -42,8 +44,9 @@ class FileCache {
 
   // The time of the changes that follow; see FileChange::made.
   void set_time(Time now);
-  // The same for FileAttributes.
+  // The same for FileAttributes, and the owner of new files.
   void set_wall_time(std::int64_t nanoseconds) { wall_ = nanoseconds; }
+  void set_owner(std::uint32_t user, std::uint32_t group) { owner_ = {user, group}; }
   // See control.h. A mode applies if the file is new. Without `bytes`, the file still has them.
   void note_write(std::int64_t inode, std::uint64_t at, std::uint64_t size,
                   std::string_view bytes = {});
@@ -51,10 +54,19 @@ class FileCache {
   void note_mapping(std::int64_t inode);
   void note_name(const std::string& added, const std::string& removed, std::uint32_t mode);
   void note_copy(const std::string& path, std::uint32_t mode);
+  void note_copy_from_image(const std::string& path, std::int64_t number);
+  void note_link(const std::string& path);
+  void note_owner(std::int64_t inode, std::int64_t user, std::int64_t group);
   void note_mode(std::int64_t inode, std::uint32_t mode);
   void note_socket(std::int64_t inode);
   void note_modification_time(std::int64_t inode, std::int64_t nanoseconds);
   void note_opening(const std::string& path, std::int64_t inode);
+
+  // Whether the node has removed or replaced the file of this path, or a folder on its way.
+  bool has_changed_name(const std::string& path) const;
+  // The node sees this file of its image, which from now on has attributes; see control_stat.
+  void note_image_file(const ImageFile& file);
+  bool has_links() const { return has_links_; }
 
   // Null for a folder of the machine. A file that is open keeps its attributes without a name.
   FileAttributes* attributes_of(std::int64_t inode);
@@ -99,6 +111,7 @@ class FileCache {
   std::vector<FileChange> install(const std::vector<InstalledFile>& files);
   void replace(const InstalledFile& file);
   void touch(std::int64_t inode);
+  void write_back_content(const std::string& path);
   std::vector<std::uint64_t> files_for(std::string_view pattern) const;
   void restore_names(const DiskImage& installed, const DiskImage& changed);
   void restore_content(File& file, const DiskImage::Content& content);
@@ -117,12 +130,16 @@ class FileCache {
   std::string folder_;
   bool is_ext4_ = false;
   bool has_written_ = false;
+  bool has_links_ = false;
   Time now_;
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, File> files_;            // by number, because inodes differ between runs
   std::map<std::int64_t, std::uint64_t> numbers_;  // by inode
   std::map<std::string, std::uint64_t> entries_;
+  std::map<std::string, std::uint64_t> installed_folders_;  // by path
+  std::set<std::string> changed_entries_;                   // in any incarnation
   std::int64_t wall_ = 0;
+  std::pair<std::uint32_t, std::uint32_t> owner_;
   std::map<std::uint64_t, FileAttributes> attributes_;  // The key is the number of the file.
   std::int64_t attribute_edition_ = 0;
   // Maps the inode of a removed file to its number, because the file may still be open.

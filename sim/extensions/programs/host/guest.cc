@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #if defined(__x86_64__)
 #include <sys/auxv.h>
@@ -22,6 +23,7 @@
 #include "sim/extensions/programs/consent.h"
 #include "sim/extensions/programs/host/control.h"
 #include "sim/extensions/programs/host/images.h"
+#include "sim/extensions/programs/line.h"
 #include "sim/scenario/read_file.h"
 
 namespace ballast::external {
@@ -29,15 +31,19 @@ namespace {
 
 namespace fs = std::filesystem;
 
+// These stand for the user's own, unless the guest has an image.
+constexpr std::string_view machine_variables[] = {"PATH=/usr/local/bin:/usr/bin:/bin:/usr/sbin",
+                                                  "HOME=/tmp",
+                                                  "TMPDIR=/tmp",
+                                                  "LANG=C.UTF-8",
+                                                  "LC_ALL=C.UTF-8",
+                                                  "LC_CTYPE=C.UTF-8",
+                                                  "TZ=UTC"};
+constexpr std::string_view path_of_containers =
+    "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
 // Every guest gets these, unless the scenario's `environment` names the variable.
 constexpr std::string_view guest_variables[] = {
-    "PATH=/usr/local/bin:/usr/bin:/bin:/usr/sbin",
-    "HOME=/tmp",
-    "TMPDIR=/tmp",
-    "LANG=C.UTF-8",
-    "LC_ALL=C.UTF-8",
-    "LC_CTYPE=C.UTF-8",
-    "TZ=UTC",
     "NO_COLOR=1",
     "PERL_HASH_SEED=0",
     "PYTHONHASHSEED=0",
@@ -237,8 +243,8 @@ Guest guest_from(const Command& command, const Launch& launch) {
   }
   for (const auto& [name, value] : launch.final_variables())
     guest.variables.push_back(name + "=" + value);
-  guest.variables.insert(guest.variables.end(), std::begin(guest_variables),
-                         std::end(guest_variables));
+  for (const std::string_view each : machine_variables) guest.variables.emplace_back(each);
+  for (const std::string_view each : guest_variables) guest.variables.emplace_back(each);
   return guest;
 }
 
@@ -279,9 +285,7 @@ bool runs_other_programs(Command command) {
          command.follow_interpreter();
 }
 
-}  // namespace
-
-Guest confined_guest(const Launch& launch, const MachineSetup& setup) {
+Guest guest_on_machine(const Launch& launch, const MachineSetup& setup) {
   const std::vector<std::string> words = words_of(setup.command);
   Command command = first_command(launch, words);
   const bool is_own =
@@ -298,6 +302,62 @@ Guest confined_guest(const Launch& launch, const MachineSetup& setup) {
   // The user's PATH differs between machines, so only a command that needs it gets it.
   if (is_own || setup.runs_commands || runs_other_programs(command))
     guest.variables.insert(guest.variables.begin(), "PATH=" + command.search_path());
+  return guest;
+}
+
+// Returns the path of the executable that a word names, or an empty text.
+std::string locate_in_image(const std::string& word, const Guest& guest, const Image& image,
+                            const MachineSetup& setup) {
+  const auto is_executable = [&](const std::string& path) {
+    const std::string whole = resolved_in(image.tree(), fs::path(guest.working_folder) / path);
+    const ImageFile* file = image.find(whole);
+    return std::ranges::contains(setup.files, whole, &InstalledFile::path) ||
+           (file != nullptr && S_ISREG(file->mode) && (file->mode & S_IXUSR) != 0);
+  };
+  if (word.contains('/')) return is_executable(word) ? word : "";
+  std::string_view folders = *std::ranges::find(guest.variables, "PATH=", name_and_sign);
+  for (take_until(folders, '='); !folders.empty();) {
+    std::string path = fs::path(take_until(folders, ':')) / word;
+    if (is_executable(path)) return path;
+  }
+  return {};
+}
+
+// As in Docker, the command keeps its first word as it was written.
+Guest guest_in_image(const Launch& launch, const MachineSetup& setup, const Image& image) {
+  Guest guest{"/",
+              {},
+              words_of(setup.command),
+              {},
+              image.root(),
+              working_folder_of(launch),
+              image.account(launch.user)};
+  // The first value of a variable wins.
+  for (const std::string& name : launch.environment) {
+    if (const char* value = std::getenv(name.c_str()))
+      guest.variables.push_back(name + "=" + value);
+  }
+  for (const auto& [name, value] : launch.final_variables())
+    guest.variables.push_back(name + "=" + value);
+  guest.variables.append_range(texts_of(get(image.defaults(), "Env")));
+  guest.variables.append_range(std::array{std::string(path_of_containers),
+                                          "HOME=" + guest.account.home,
+                                          "HOSTNAME=" + setup.host_name});
+  for (const std::string_view each : guest_variables) guest.variables.emplace_back(each);
+  guest.file = locate_in_image(guest.arguments[0], guest, image, setup);
+  if (guest.file.empty())
+    throw ProgramError{
+        cannot_start, formatted(": the image {} has no executable file {}", in_quotes(launch.image),
+                                excerpt(guest.arguments[0]))};
+  return guest;
+}
+
+}  // namespace
+
+Guest confined_guest(const Launch& launch, const MachineSetup& setup) {
+  const Image* image = Image::of(launch);
+  Guest guest =
+      image != nullptr ? guest_in_image(launch, setup, *image) : guest_on_machine(launch, setup);
   // Python would hold back the lines that it writes to a pipe, as to tee.
   if (!launch.server.empty())
     guest.variables.append_range(std::array{"PYTHONUNBUFFERED=1", "TERM=dumb"});

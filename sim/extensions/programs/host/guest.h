@@ -7,6 +7,7 @@
 
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/host/setup.h"
+#include "sim/extensions/programs/images/image.h"
 
 namespace ballast::external {
 
@@ -19,6 +20,10 @@ struct Guest {
   std::string file;
   std::vector<std::string> arguments;
   std::vector<std::string> variables;  // as "NAME=value"
+  // Only a guest with an image has these three.
+  std::string image_root;
+  std::string working_folder;
+  Account account;
 };
 
 // Returns the user's PATH, without the folders that this machine lacks.

@@ -6,6 +6,7 @@
 #include "sim/base/random.h"
 #include "sim/base/text.h"
 #include "sim/extensions/programs/cannot_start.h"
+#include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/host/images.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/scenario/programs.h"
@@ -54,6 +55,33 @@ MachineSetup with_runner(MachineSetup setup) {
   return setup;
 }
 
+// A folder that every node has is the image's, if that has one.
+MachineSetup on_image(MachineSetup setup, const Launch& launch) {
+  const Image* image = Image::of(launch);
+  if (image == nullptr) return setup;
+  setup.files.insert(setup.files.begin(), {working_folder_of(launch) + '/', ""});
+  for (std::vector<InstalledFile>* files : {&setup.files, &setup.replaced_files}) {
+    for (InstalledFile& file : *files) file.path = place_on_node(launch, file.path);
+  }
+  std::erase_if(setup.files, [&](const InstalledFile& file) {
+    return file.key.empty() && file.path.ends_with('/') && image->find(file.path) != nullptr;
+  });
+  return setup;
+}
+
+// Turns the command in BALLAST_PROBE_FILE into the words that the runner executes.
+MachineSetup with_probe(MachineSetup setup, const Launch& launch) {
+  const auto file = std::ranges::find(setup.files, BALLAST_PROBE_FILE, &InstalledFile::path);
+  if (file == setup.files.end()) return setup;
+  MachineSetup of_probe = setup;
+  of_probe.command = std::exchange(file->text, {});
+  of_probe.runs_commands = false;
+  Guest probe = confined_guest(with_command(launch, of_probe), of_probe);
+  probe.arguments[0] = probe.file;
+  for (const std::string& word : probe.arguments) (file->text += word) += '\0';
+  return setup;
+}
+
 std::vector<std::string> damage_files(FileCache& files, const Value& boot) {
   std::vector<std::string> sentences;
   for (const auto& each : member_as<std::vector<FileDamage>>(get(boot, "machine"), "damage")) {
@@ -66,7 +94,8 @@ std::vector<std::string> damage_files(FileCache& files, const Value& boot) {
 }  // namespace
 
 MachineSetup completed(MachineSetup setup, const Launch& launch) {
-  return with_real_copies(with_runner(std::move(setup)), launch.directory);
+  setup = with_real_copies(with_runner(std::move(setup)), launch.directory);
+  return with_probe(on_image(std::move(setup), launch), launch);
 }
 
 HostedIncarnation::HostedIncarnation(const Launch& launch, const Value& boot, const NodeDisk& disk)
@@ -74,7 +103,7 @@ HostedIncarnation::HostedIncarnation(const Launch& launch, const Value& boot, co
       uptime_{number_at(get(boot, "machine"), "uptime")},
       lead_(lead_of_wall_clock(boot, !launch.server.empty())),
       setup_(completed(member_as<MachineSetup>(get(boot, "machine"), "setup"), launch)),
-      real_files_(setup_, launch.directory, report_),
+      real_files_(setup_, launch, report_),
       files_(setup_, disk),
       damage_(damage_files(files_, boot)),
       sockets_({static_cast<std::uint32_t>(self_)}, setup_.addresses, seed_of(boot)),

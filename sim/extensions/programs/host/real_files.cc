@@ -1,5 +1,7 @@
 #include "sim/extensions/programs/host/real_files.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
@@ -47,9 +49,11 @@ bool may_be_sought(const fs::path& file) {
   return file.extension() != ".json" || head_of(file).find("\"nodes\"") == std::string::npos;
 }
 
-// Reads files and folders of the machine. It follows symbolic links, because a node can have none.
+// Reads files and folders of the machine. It follows symbolic links, unless they lie in a folder
+// that becomes the root, and so lead to the node's own files.
 struct Copier {
   fs::path directory;
+  bool copies_root = false;
   std::vector<InstalledFile> copies = {};
   std::size_t bytes = 0;
 
@@ -58,6 +62,10 @@ struct Copier {
       return ProgramError{cannot_start, ": real_files has " + excerpt(name.string()) + ": " + why};
     };
     std::error_code error;
+    if (copies_root && target != "/" && fs::is_symlink(directory / name, error)) {
+      return copies.push_back({guest_path(target), fs::read_symlink(directory / name, error), "",
+                               S_IFLNK | ACCESSPERMS});
+    }
     const fs::file_status status = fs::status(directory / name, error);
     if (error) throw refusal(error.message());
     const auto mode = static_cast<std::uint32_t>(status.permissions() & fs::perms::all);
@@ -109,16 +117,19 @@ std::string lines_to_add(const std::string& path, bool is_folder) {
 
 MachineSetup with_real_copies(MachineSetup setup, const std::string& directory) {
   Copier copier{directory};
-  for (const RealFile& each : setup.real_files) copier.copy(each.source, each.target);
+  for (const RealFile& each : setup.real_files) {
+    copier.copies_root = each.target == "/";
+    copier.copy(each.source, each.target);
+  }
   // Later files replace earlier ones, and those that the scenario spells out come last.
   setup.files.insert(setup.files.begin(), std::make_move_iterator(copier.copies.begin()),
                      std::make_move_iterator(copier.copies.end()));
   return setup;
 }
 
-RealFiles::RealFiles(const MachineSetup& setup, const std::string& directory, ProgramReport& report)
-    : setup_(setup), report_(report) {
-  directory_ = canonical(directory);
+RealFiles::RealFiles(const MachineSetup& setup, const Launch& launch, ProgramReport& report)
+    : setup_(setup), image_(Image::of(launch)), report_(report) {
+  directory_ = canonical(launch.directory);
   named_ = {directory_, "/home", "/mnt", "/opt", "/srv"};  // Every Linux has these folders.
   for (const std::string& word : possible_paths(setup.command)) {
     const std::string file = canonical(word);
@@ -145,8 +156,17 @@ bool RealFiles::is_replaced(const std::string& path) const {
   });
 }
 
+std::int64_t RealFiles::look_at(const std::string& path, const std::string& real, std::int64_t look,
+                                FileCache& own) {
+  if (is_replaced(path)) return 0;
+  if (image_ == nullptr) return is_visible(path, real, look);
+  const auto found = image_->tree().find(path);
+  if (found == image_->tree().end() || own.has_changed_name(path)) return 0;
+  own.note_image_file(found->second);
+  return found->second.number;
+}
+
 bool RealFiles::is_visible(const std::string& path, const std::string& real, std::int64_t look) {
-  if (is_replaced(path)) return false;
   const std::string file = canonical(real);
   if (file.empty()) return false;
   const auto leads_to = [&](const std::string& named) { return lies_in(named, file); };

@@ -13,7 +13,8 @@
 //
 // When a command ends, it writes "NUMBER STATUS" to runner_stream. The status is that of wait(), or
 // a negative errno if the command could not be started. templates/command_runner.h is the other
-// side.
+// side. If the node has BALLAST_PROBE_FILE, the command probe_stream repeats the words in that file
+// until they succeed.
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -96,14 +97,18 @@ static void await_rest_of_batch(void) {
   system_call(SYS_clock_nanosleep, CLOCK_MONOTONIC, TIMER_ABSTIME, (long)&time);
 }
 
-// Runs in the child of a fork, and returns only an error.
-static long become_command(long number, long seed, char* path) {
+static void become_child(long number) {
   system_call(SYS_setsid, 0, 0, 0);
   system_call_4(SYS_rt_sigprocmask, SIG_UNBLOCK, (long)&child_signal, 0, sizeof child_signal);
   system_call(SYS_dup2, system_call(SYS_open, (long)"/dev/null", O_RDONLY | O_CLOEXEC, 0), 0, 0);
   const long output = ask_host(runner_open_stream, number);
   system_call(SYS_dup2, output, 1, 0);
   system_call(SYS_dup2, output, 2, 0);
+}
+
+// Runs in the child of a fork, and returns only an error.
+static long become_command(long number, long seed, char* path) {
+  become_child(number);
   await_rest_of_batch();
   ask_host(runner_reseed, seed);
   char* const arguments[] = {path, 0};
@@ -123,9 +128,42 @@ static void start_command(char* order) {
   *command_with(0) = (Command){child, number, syncs};
 }
 
+// Each attempt costs a start of a program, so the pauses grow. The timeout is that of Docker.
+static void probe_until_ready(char** words) {
+  enum { timeout_in_seconds = 30 };
+  become_child(probe_stream);
+  for (long pause = 125 * millisecond;; pause = pause < second ? 2 * pause : pause) {
+    system_call(SYS_nanosleep, (long)&(struct timespec){pause / second, pause % second}, 0, 0);
+    const long child = system_call(SYS_fork, 0, 0, 0);
+    if (child == 0) {
+      system_call(SYS_alarm, timeout_in_seconds, 0, 0);
+      system_call(SYS_execve, (long)words[0], (long)words, (long)environment);
+      system_call(SYS_exit_group, cannot_execute, 0, 0);
+    }
+    int status = 0;
+    if (child > 0 && system_call(SYS_wait4, child, (long)&status, 0) > 0 && status == 0)
+      system_call(SYS_exit_group, 0, 0, 0);
+  }
+}
+
+static void start_probe(void) {
+  static char text[1 << 14];
+  static char* words[sizeof text];
+  const long file = system_call(SYS_open, (long)BALLAST_PROBE_FILE, O_RDONLY, 0);
+  if (file < 0) return;
+  const long size = system_call(SYS_read, file, (long)text, sizeof text - 1);
+  system_call(SYS_close, file, 0, 0);
+  for (long at = 0, count = 0; at < size; ++at) {
+    if (at == 0 || text[at - 1] == 0) words[count++] = text + at;
+  }
+  const long child = system_call(SYS_fork, 0, 0, 0);
+  if (child == 0) probe_until_ready(words);
+  *command_with(0) = (Command){child, probe_stream, false};
+}
+
 static void kill_commands(void) {
   for (const Command* each = commands; each < commands + max_processes; ++each) {
-    if (each->process == 0) continue;
+    if (each->process == 0 || each->number == probe_stream) continue;
     system_call(SYS_kill, each->process, SIGKILL, 0);  // It may not have its session yet.
     ask_host(runner_kill_session, each->process);
   }
@@ -187,6 +225,7 @@ static _Noreturn void serve(void) {
   system_call_4(SYS_rt_sigprocmask, SIG_BLOCK, (long)&child_signal, 0, sizeof child_signal);
   const int signals =
       (int)system_call_4(SYS_signalfd4, -1, (long)&child_signal, sizeof child_signal, SFD_CLOEXEC);
+  start_probe();
   for (;;) {
     struct pollfd awaited[] = {{signals, POLLIN, 0}, {0, POLLIN, 0}};
     system_call(SYS_poll, (long)awaited, 2, -1);

@@ -66,7 +66,7 @@ struct MachineSetup {
   std::vector<InstalledFile> replaced_files = {};
   // The values of Launch::variables in their order, with the placeholders filled in.
   std::vector<std::string> variable_values = {};
-  bool runs_commands = false;  // The node has commands of a test template; see runner.c.
+  bool runs_commands = false;  // The node has a probe, or commands of a template; see runner.c.
   BALLAST_DESCRIBE(MachineSetup, host_name, command, addresses, files, file_system, real_files,
                    replaced_files, variable_values, runs_commands);
 };

@@ -98,16 +98,18 @@ void Stepper::start_host(const Launch& launch, const MachineSetup& setup) {
   const Guest guest =
       launch.is_confined() ? confined_guest(launch, setup) : guest_of_program(launch);
   directory_ = guest.directory;
+  now_.user = guest.account.user;
+  now_.group = guest.account.group;
   Descriptor shim, host, voidstar;
   open_image(shim, shim_image, library_descriptor);
   open_image(host, host_image, host_descriptor);
   open_image(voidstar, voidstar_image, sdk_descriptor);
-  ChildOptions options{
-      {"/proc/self/fd/" + std::to_string(host_descriptor), files_.folder(), guest.file},
-      guest.directory,
-      sdk_variables(BALLAST_SDK_DIRECTORY),
-      {their_control_.get(), shim.get(), host.get(), voidstar.get()},
-      files_.folder()};
+  ChildOptions options{{"/proc/self/fd/" + std::to_string(host_descriptor), files_.folder(),
+                        guest.image_root, guest.working_folder, guest.file},
+                       guest.directory,
+                       sdk_variables(BALLAST_SDK_DIRECTORY),
+                       {their_control_.get(), shim.get(), host.get(), voidstar.get()},
+                       files_.folder()};
   options.words.insert(options.words.end(), guest.arguments.begin(), guest.arguments.end());
   options.environment.insert(options.environment.end(), guest.variables.begin(),
                              guest.variables.end());
@@ -206,6 +208,7 @@ void Stepper::answer(std::string_view bytes) {
   const std::span<const SocketReadiness> readiness = sockets_.readiness();
   now_.socket_count = std::ssize(readiness);
   now_.attribute_edition = files_.attribute_edition();
+  now_.has_links = files_.has_links();
   iovec parts[] = {{&now_, sizeof now_},
                    {const_cast<SocketReadiness*>(readiness.data()), readiness.size_bytes()},
                    {const_cast<char*>(bytes.data()), bytes.size()}};
@@ -251,7 +254,8 @@ void Stepper::serve_deferred(std::string_view calls) {
     std::memcpy(&call, calls.data(), sizeof call);
     attached_ = calls.substr(sizeof call, static_cast<std::size_t>(call.byte_count));
     calls.remove_prefix(sizeof call + attached_.size());
-    const ControlQuestion question{call.what, call.number, call.size, call.at, call.wall, {}, {}};
+    const ControlQuestion question{call.what, call.number, call.size, call.at, call.wall,
+                                   {},        {},          {},        {}};
     if (call.what > socket_open) {
       count_call(call.what);
       serve_files(question);
@@ -268,6 +272,8 @@ void Stepper::serve_stat(std::int64_t inode) {
   now_.mode = attributes.mode;
   now_.modified = attributes.modified;
   now_.changed = attributes.changed;
+  now_.user = attributes.user;
+  now_.group = attributes.group;
 }
 
 // Only whole lines join the output, and before any line that the server has yet to finish. So the
@@ -291,6 +297,7 @@ void Stepper::serve_files(const ControlQuestion& question) {
   const char* const second_path = &paths[path.size() + 1];
   const auto mode = static_cast<std::uint32_t>(question.size & ALLPERMS);
   if (question.wall != 0 && !only_looks(question.what)) files_.set_wall_time(question.wall);
+  files_.set_owner(question.user, question.group);
   switch (question.what) {
     case control_sync:
       if (files_.sync(question.number, path)) now_.ticket = ++last_ticket_;
@@ -304,7 +311,12 @@ void Stepper::serve_files(const ControlQuestion& question) {
       return files_.note_mapping(question.number);
     case control_named:
       return files_.note_name(path, second_path, mode);
+    case control_linked:
+      return files_.note_link(path);
+    case control_chown:
+      return files_.note_owner(question.number, question.size, question.at);
     case control_copied:
+      if (question.number != 0) return files_.note_copy_from_image(path, question.number);
       real_files_.note_copy(path);
       return files_.note_copy(path, mode);
     case control_stat:
@@ -322,7 +334,7 @@ void Stepper::serve_files(const ControlQuestion& question) {
     case control_read_real:
       return read_files_.push_back((std::filesystem::path(directory_) / path).lexically_normal());
     case control_look:
-      now_.result = real_files_.is_visible(path, second_path, question.size);
+      now_.result = real_files_.look_at(path, second_path, question.size, files_);
       return;
     case control_warning:
       return real_files_.warn({NoteCode::received(utf8(second_path)), visible(utf8(path))});

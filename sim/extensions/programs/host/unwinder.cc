@@ -1,7 +1,6 @@
 #include "sim/extensions/programs/host/unwinder.h"
 
 #include <cxxabi.h>
-#include <dlfcn.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -17,6 +16,7 @@
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/host/place.h"
 #include "sim/extensions/programs/host/socket_names.h"
+#include "sim/extensions/programs/shared_library.h"
 
 namespace ballast::external {
 namespace {
@@ -63,31 +63,23 @@ class Unwinder::Session {
   }
 
  private:
-  struct Library {
-    void* handle = dlopen("libdw.so.1", RTLD_NOW);
-    bool is_complete = handle != nullptr;
-    void* find(const char* name) {
-      void* const found = is_complete ? dlsym(handle, name) : nullptr;
-      is_complete = found != nullptr;
-      return found;
-    }
-#define BALLAST_FIND(name) decltype(&::name) name = reinterpret_cast<decltype(&::name)>(find(#name))
-    BALLAST_FIND(dwfl_addrmodule);
-    BALLAST_FIND(dwfl_attach_state);
-    BALLAST_FIND(dwfl_begin);
-    BALLAST_FIND(dwfl_build_id_find_debuginfo);
-    BALLAST_FIND(dwfl_end);
-    BALLAST_FIND(dwfl_frame_pc);
-    BALLAST_FIND(dwfl_getthread_frames);
-    BALLAST_FIND(dwfl_lineinfo);
-    BALLAST_FIND(dwfl_linux_proc_find_elf);
-    BALLAST_FIND(dwfl_linux_proc_report);
-    BALLAST_FIND(dwfl_module_addrname);
-    BALLAST_FIND(dwfl_module_getsrc);
-    BALLAST_FIND(dwfl_module_info);
-    BALLAST_FIND(dwfl_report_end);
-    BALLAST_FIND(dwfl_thread_state_registers);
-#undef BALLAST_FIND
+  struct Library : SharedLibrary {
+    Library() : SharedLibrary("libdw.so.1") {}
+    BALLAST_FUNCTION(dwfl_addrmodule);
+    BALLAST_FUNCTION(dwfl_attach_state);
+    BALLAST_FUNCTION(dwfl_begin);
+    BALLAST_FUNCTION(dwfl_build_id_find_debuginfo);
+    BALLAST_FUNCTION(dwfl_end);
+    BALLAST_FUNCTION(dwfl_frame_pc);
+    BALLAST_FUNCTION(dwfl_getthread_frames);
+    BALLAST_FUNCTION(dwfl_lineinfo);
+    BALLAST_FUNCTION(dwfl_linux_proc_find_elf);
+    BALLAST_FUNCTION(dwfl_linux_proc_report);
+    BALLAST_FUNCTION(dwfl_module_addrname);
+    BALLAST_FUNCTION(dwfl_module_getsrc);
+    BALLAST_FUNCTION(dwfl_module_info);
+    BALLAST_FUNCTION(dwfl_report_end);
+    BALLAST_FUNCTION(dwfl_thread_state_registers);
   };
   static const Library& library() {
     static const Library loaded;

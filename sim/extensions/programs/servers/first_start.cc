@@ -6,10 +6,11 @@
 #include "sim/base/text.h"
 #include "sim/command/load.h"
 #include "sim/extensions/programs/host/guest.h"
-#include "sim/extensions/programs/host/real_files.h"
+#include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/servers/scenario.h"
 #include "sim/extensions/programs/servers/site.h"
+#include "sim/extensions/programs/servers/start_order.h"
 #include "sim/output/files/output.h"
 #include "sim/protocol/host/program_report.h"
 #include "sim/run/program_notes.h"
@@ -20,6 +21,8 @@ namespace ballast::external {
 namespace {
 
 std::string awaited(const ServerSpec& spec) {
+  if (spec.runs_once) return "it must end with exit code 0";
+  if (!spec.ready.command.empty()) return "ready.command must succeed";
   const Port port = spec.awaited_port();
   const std::string listens = formatted("it must listen on {}, and not only on 127.0.0.1",
                                         port == 0 ? "a port" : formatted("port {}", port));
@@ -102,9 +105,9 @@ class FirstStart final : public Observer {
     world_.observe(this);
     world_.boot();
     const Site site(scenario_.peers_of(scenario_.groups.front()));
-    for (NodeId node{1}; good_ && node.value <= scenario_.server_count(); node = node.next()) {
+    for (const NodeId node : in_order_of_starts(scenario_)) {
       const ServerSpec* spec = server_in(group_of(node).config);
-      if (spec == nullptr || spec->is_spare(site.index_of(node))) continue;
+      if (!good_ || spec == nullptr || spec->is_spare(site.index_of(node))) continue;
       while (is_awaited() && is_starting(node)) {
         if (step(spec->ready.within)) continue;
         report(node,
@@ -235,7 +238,8 @@ bool find_executables_of_versions(const Scenario& scenario, NodeGroup& group, Re
       MachineSetup setup = site.setup_of(node, settings, unused, version);
       setup.runs_commands = false;  // The runner would stand in for the executable.
       Launch launch = settings.program->launch();
-      const Guest guest = confined_guest(launch, with_real_copies(setup, launch.directory));
+      const Guest guest = confined_guest(launch, completed(setup, launch));
+      if (!launch.image.empty()) continue;  // Its digest covers them.
       launch.command = setup.command;
       const std::filesystem::path executable =
           std::filesystem::path(guest.directory) / scenario_path(guest.file);
@@ -303,6 +307,8 @@ std::string trial_json(const Scenario& scenario) {
     w.key(group.name).begin_object().member("digest", to_hex(settings->trial_digest));
     const std::string& recorded = settings->program->launch().search_path;
     const std::string& search_path = recorded.empty() ? users_search_path() : recorded;
+    if (const Image* image = Image::of(settings->program->launch()))
+      w.member("image", image->digest());
     w.member("search_path", search_path);
     write_json(w.key("used_folders"), folders_with(settings->trial_programs, search_path));
     write_json(w.key("survived_gaps"),

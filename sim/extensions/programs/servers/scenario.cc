@@ -5,6 +5,7 @@
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/servers/ends.h"
 #include "sim/extensions/programs/servers/site.h"
+#include "sim/extensions/programs/servers/start_order.h"
 #include "sim/run/run.h"
 #include "sim/scenario/programs.h"
 
@@ -124,6 +125,8 @@ std::vector<std::string> problems_of(Scenario& scenario, const NodeGroup& group)
   if (spec != nullptr) {
     check_templates(scenario, group, problems);
     check_version_values(scenario, group, problems);
+    if (std::string problem = problem_of_order(scenario, group); !problem.empty())
+      problems.push_back(std::move(problem));
     if (scenario.network.uses(Transport::datagram))
       problems.emplace_back(
           " is a real server, so all links need the transport tcp, beside which UDP works too");

@@ -105,7 +105,7 @@ class ServerChannel final : public Channel {
     add_placeholder_values(launch, get(event, "options"));
     incarnation_.emplace(launch, event, disk);
     seen_ = {};
-    seen_.is_ready = spec_.ready.is_at_once;
+    seen_.is_ready = spec_.ready.is_at_once && !spec_.runs_once;
     if (seen_.is_ready) incarnation_->note_ready();  // Being ready then says nothing about a gap.
     commands_ = {};
     seen_.is_restart = !disk.durable.empty();
@@ -256,9 +256,10 @@ class ServerChannel final : public Channel {
 
   void watch_readiness() {
     const ReadySpec& ready = spec_.ready;
-    if (!seen_.is_ready && (seen_.has_ready_line || ready.log.empty()))
-      seen_.is_ready = (seen_.has_ready_line && ready.port == 0) ||
-                       incarnation_->sockets().listens_on(ready.port);
+    const bool needs_port = ready.port != 0 || (ready.log.empty() && ready.command.empty());
+    seen_.is_ready |= !spec_.runs_once && (ready.log.empty() || seen_.has_ready_line) &&
+                      (ready.command.empty() || commands_.has_probe_succeeded()) &&
+                      (!needs_port || incarnation_->sockets().listens_on(ready.port));
     if (seen_.is_ready && !seen_.has_ended) incarnation_->note_ready();
   }
 

@@ -55,6 +55,15 @@ void add_files_of_client(const Launch& client, MachineSetup& setup) {
   }
 }
 
+// An image brings its own users and packages.
+std::vector<InstalledFile> with_folders_of_container(std::vector<InstalledFile> files,
+                                                     const std::string& host_name) {
+  for (const char* folder : {"/tmp/", "/dev/shm/"}) files.push_back({folder, "", "", 01777});
+  files.push_back({BALLAST_BYTECODE_DIRECTORY, ""});
+  files.append_range(machine_files(host_name));
+  return files;
+}
+
 }  // namespace
 
 std::vector<std::string> commands_of_versions(const Launch& launch) {
@@ -237,7 +246,8 @@ std::string Site::expand(std::string_view text, NodeId node, TemplateUse& use) c
 
 // Names, and the user and folders that the server's package would make. All users are the same. A
 // start script may run any server, so its node has the packages of all that Ballast knows.
-std::vector<InstalledFile> Site::system_files(NodeId node, const std::string& server) const {
+std::vector<InstalledFile> Site::system_files(NodeId node, const Launch& launch) const {
+  const std::string server = server_name(launch);
   std::vector<std::string> packaged{server.substr(0, server.find('-'))};
   if (!is_known_server(server))
     packaged.insert(packaged.end(), {"etcd", "haproxy", "nats", "nginx", "redis"});
@@ -254,15 +264,15 @@ std::vector<InstalledFile> Site::system_files(NodeId node, const std::string& se
     groups += name + ":x:1000:\n";
   }
   std::vector<InstalledFile> files{
-      {"/etc/hosts", hosts},
-      {"/etc/host.conf", "multi on\n"},
-      {"/etc/resolv.conf", ""},
-      {"/etc/nsswitch.conf", "hosts: files\npasswd: files\ngroup: files\n"},
-      {"/etc/pam.d/su",
-       "auth required pam_permit.so\naccount required pam_permit.so\nsession required "
-       "pam_permit.so\n"},
-      {"/etc/passwd", users},
-      {"/etc/group", groups}};
+      {"/etc/hosts", hosts}, {"/etc/host.conf", "multi on\n"}, {"/etc/resolv.conf", ""}};
+  if (!launch.image.empty()) return with_folders_of_container(std::move(files), name_of_node(node));
+  files.append_range(std::array<InstalledFile, 4>{
+      {{"/etc/nsswitch.conf", "hosts: files\npasswd: files\ngroup: files\n"},
+       {"/etc/pam.d/su",
+        "auth required pam_permit.so\naccount required pam_permit.so\nsession required "
+        "pam_permit.so\n"},
+       {"/etc/passwd", users},
+       {"/etc/group", groups}}});
   for (const char* folder : {"/tmp/", "/var/tmp/", "/dev/shm/", "/run/lock/", "/var/lock/"})
     files.push_back({folder, "", "", 01777});
   for (const char* folder : {"/var/local/", "/var/opt/", "/var/spool/", BALLAST_BYTECODE_DIRECTORY})
@@ -295,13 +305,14 @@ MachineSetup Site::setup_of(NodeId node, const Settings& settings, TemplateUse& 
     if (use.wants_placeholders) collect_placeholders(text, use.placeholders);
     return expand(filled_in(text, variables), node, use);
   };
-  MachineSetup setup{name_of_node(node), fill(command), addresses_,
-                     system_files(node, server_name(launch))};
+  MachineSetup setup{name_of_node(node), fill(command), addresses_, system_files(node, launch)};
   for (const auto& [name, value] : launch.variables) setup.variable_values.push_back(fill(value));
   if (!launch.client_of.empty()) add_files_of_client(launch, setup);
   if (spec == nullptr) return setup;
   setup.file_system = spec->file_system;
-  setup.runs_commands = settings.commands && !settings.commands->empty();
+  const std::string& probe = spec->ready.command;
+  setup.runs_commands = !probe.empty() || (settings.commands && !settings.commands->empty());
+  if (!probe.empty()) setup.files.push_back({BALLAST_PROBE_FILE, fill(probe)});
   for (const auto& [path, lines, at] : spec->files.members)
     setup.files.push_back({guest_path(path), fill(lines.text), path});
   setup.real_files = spec->real_files.files;
@@ -309,7 +320,7 @@ MachineSetup Site::setup_of(NodeId node, const Settings& settings, TemplateUse& 
 }
 
 MachineSetup Site::setup_for_hello(const Launch& client) {
-  MachineSetup setup{"", client.command, {}, Site(Peers{}).system_files({1}, server_name(client))};
+  MachineSetup setup{"", client.command, {}, Site(Peers{}).system_files({1}, client)};
   add_files_of_client(client, setup);
   return setup;
 }

@@ -73,7 +73,7 @@ class Site {
   std::string add_host(const std::string& host, const std::string& owner);
   std::string name_of_node(NodeId node) const;
   std::string expand(std::string_view text, NodeId node, TemplateUse& use) const;
-  std::vector<InstalledFile> system_files(NodeId node, const std::string& server) const;
+  std::vector<InstalledFile> system_files(NodeId node, const Launch& launch) const;
 
   std::map<std::string, std::vector<NodeId>> groups_;
   std::vector<std::pair<std::string, NodeId>> names_;

@@ -338,6 +338,9 @@ std::optional<std::string> read_server(const Value& group, ObjectReader& object,
   if (!spec.join.empty() && !has_words(spec.join))
     good = r.error(ErrorCode::wrong_value, get(given, "join").at,
                    formatted("{}.join is blank, or lacks a closing quote", r.path()));
+  if (!spec.ready.command.empty() && !has_words(spec.ready.command))
+    good = r.error(ErrorCode::wrong_value, get(given, "ready").at,
+                   formatted("{}.ready.command is blank, or lacks a closing quote", r.path()));
   if (!history::parse_consistency(spec.consistency)) {
     const Reader::Level level = r.enter("consistency");
     good = r.wrong(get(given, "consistency"), "a model of `ballast list consistency`");

@@ -160,6 +160,7 @@ TypeInfo make_type_info(Type<ClientSpec>, const Limits&);
 struct ReadySpec {
   Regex log;
   Port port = 0;
+  std::string command;
   Duration within{60'000'000'000};
   bool is_at_once = false;  // The JSON is `true` in place of an object.
   static constexpr std::string_view name = "ready";
@@ -167,6 +168,8 @@ struct ReadySpec {
       Fields{field("log", &ReadySpec::log, "A line of the log must match this."),
              field("port", &ReadySpec::port,
                    "This port must be open. With 0: that of the built-in client, or else any."),
+             field("command", &ReadySpec::command,
+                   "This command must succeed on the node. It is repeated until it does."),
              field("within", &ReadySpec::within,
                    "The simulated time after which a server that is not ready is an error.")
                  .at_least(1)};
@@ -223,6 +226,8 @@ struct ServerSpec {
   RealFileList real_files;
   Named<std::string> hosts;
   ReadySpec ready;
+  std::vector<std::string> after;
+  bool runs_once = false;
   Named<Regex> roles;
   std::optional<VotersSpec> voters;
   std::string join;
@@ -264,6 +269,12 @@ struct ServerSpec {
             "it: {\"db1\": \"n1\", \"127.0.0.1:8001\": \"n2\"}. All nodes know them."),
       field("ready", &ServerSpec::ready,
             "For a server: the sign that it is ready, or true if it is ready at once."),
+      field(
+          "after", &ServerSpec::after,
+          "For a server: the groups whose nodes must all have been ready before it first starts."),
+      field("runs_once", &ServerSpec::runs_once,
+            "For a server: whether it is meant to end with exit code 0, as a migration is. It is "
+            "ready only then, and is not started again."),
       field("roles", &ServerSpec::roles,
             "For a server: the pattern of the log line with which it takes each role. A group "
             "named term gives the term."),

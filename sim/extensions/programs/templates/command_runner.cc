@@ -179,6 +179,7 @@ const std::string& CommandRunner::read_output(std::int64_t stream, std::string_v
 void CommandRunner::read_report(std::string_view line) {
   const std::int64_t number = std::stoll(std::string(line));
   const std::int64_t status = std::stoll(std::string(line.substr(line.find(' '))));
+  has_probe_succeeded_ |= number == probe_stream && status == 0;
   const auto entry = running_.extract(number);
   if (!entry) return;  // The process that could not start its command has now ended too.
   const auto& [start, lines, tests, is_killed, denied] = entry.mapped();

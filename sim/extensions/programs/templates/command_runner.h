@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "sim/extensions/programs/host/control.h"
 #include "sim/extensions/programs/known_failures.h"
 #include "sim/extensions/programs/templates/test_reports.h"
 #include "sim/protocol/host/effects.h"
@@ -80,6 +81,7 @@ class CommandRunner {
   const std::string& read_output(std::int64_t stream, std::string_view line);
   // Takes a line of runner_stream.
   void read_report(std::string_view line);
+  bool has_probe_succeeded() const { return has_probe_succeeded_; }
   // Returns the commands that have ended in this step.
   std::vector<CommandEnd> take_ends() { return std::exchange(ends_, {}); }
 
@@ -94,11 +96,12 @@ class CommandRunner {
 
   std::map<std::int64_t, Running> running_;
   // A process in the background may still write after its command has ended.
-  std::map<std::int64_t, std::string> prefixes_;
+  std::map<std::int64_t, std::string> prefixes_{{probe_stream, "[ready.command] "}};
   // A gap does not excuse a command that has once succeeded in spite of it. The key is its name.
   std::map<std::string, std::set<std::string>> survived_gaps_;
   std::vector<CommandEnd> ends_;
   bool is_node_stopping_ = false;
+  bool has_probe_succeeded_ = false;
 };
 
 }  // namespace ballast::external

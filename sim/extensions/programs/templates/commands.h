@@ -9,6 +9,8 @@
 
 namespace ballast::external {
 
+constexpr std::string_view folder_of_templates = "/opt/antithesis/test/v1";
+
 // A command's file name begins with its kind and an underscore; composer.h has the rules.
 BALLAST_ENUM(CommandKind, first, parallel_driver, serial_driver, singleton_driver, anytime,
              eventually, finally);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "sim/extensions/programs/node.h"
 #include "sim/extensions/programs/program.h"
 #include "sim/extensions/programs/sdk/messages.h"
 #include "sim/extensions/programs/templates/command_runner.h"
@@ -216,7 +217,8 @@ NodeId Composer::node_for(const Candidate& command, std::uint64_t random_word,
                           const World& world) const {
   std::vector<NodeId> nodes = command.nodes;
   std::erase_if(nodes, [&](NodeId node) {
-    return is_final(command.kind) ? !is_running(node, world) : !is_available(node, world);
+    return is_idle(*world.process(node).program()) ||
+           (is_final(command.kind) ? !is_running(node, world) : !is_available(node, world));
   });
   return nodes.empty() ? NodeId{} : nodes[scale(random_word, nodes.size())];
 }
@@ -230,7 +232,8 @@ void Composer::play_script(World& world) {
     const auto& wanted = std::get<scripted::Custom>(each->action);
     const Candidate& command = *std::ranges::find(commands_, wanted.operation, &Candidate::name);
     const NodeId node = each->server ? each->server : node_for(command, /*random_word=*/0, world);
-    if (!may_start(command.kind) || !node || !is_available(node, world)) {
+    if (!may_start(command.kind) || !node || !is_available(node, world) ||
+        is_idle(*world.process(node).program())) {
       ++each;
       continue;
     }

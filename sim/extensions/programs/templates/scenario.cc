@@ -1,10 +1,13 @@
 #include "sim/extensions/programs/templates/scenario.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <map>
 
 #include "sim/base/similar_names.h"
+#include "sim/extensions/programs/images/image.h"
 #include "sim/extensions/programs/servers/spec.h"
 #include "sim/protocol/notes.h"
 
@@ -13,14 +16,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view folder_of_templates = "/opt/antithesis/test/v1";
-
 // Returns the names of the files that the nodes of a group have in a folder, each with whether it
 // is executable. `folder` is absolute, and ends with a slash.
 std::map<std::string, bool> files_in(const std::string& folder, const NodeGroup& group) {
   std::map<std::string, bool> files;
   const ServerSpec* spec = server_in(group.config);
-  if (spec == nullptr) return files;
+  if (spec == nullptr || spec->runs_once) return files;
   const auto add = [&](const fs::path& on_node, bool is_executable) {
     if (on_node.has_filename() && (on_node.parent_path() / "").string() == folder)
       files[on_node.filename()] = is_executable;
@@ -31,7 +32,17 @@ std::map<std::string, bool> files_in(const std::string& folder, const NodeGroup&
     if (fs::is_regular_file(status))
       add(on_node, (status.permissions() & fs::perms::owner_exec) != fs::perms::none);
   };
-  const fs::path directory = settings_of(group.config)->program->launch().directory;
+  const Launch& launch = settings_of(group.config)->program->launch();
+  if (const Image* image = Image::of(launch)) {
+    const fs::path place = fs::path(place_on_node(launch, folder)).parent_path();
+    for (auto [each, end] = below(image->tree(), place); each != end; ++each) {
+      const fs::path path = each->first;
+      const ImageFile* file = image->find(path);
+      if (path.parent_path() == place && file != nullptr && S_ISREG(file->mode))
+        add(folder / path.filename(), (file->mode & S_IXUSR) != 0);
+    }
+  }
+  const fs::path directory = launch.directory;
   for (const auto& [source, target] : spec->real_files.files) {
     add_copy(guest_path(target), directory / source);
     const std::string top = guest_path(target + '/');
@@ -133,11 +144,12 @@ class TemplateValidator {
                                               "and a template has none; make it a \"server\"",
                                               group.name));
     if (!group.program) return;
+    const Launch& launch = settings_of(group.config)->program->launch();
     std::vector<TemplateCommand> commands;
     for (const auto& [name, is_executable] : files_in(folder, group)) {
       if (const std::optional<CommandKind> kind = kind_of_file(name)) {
         check_file(name, is_executable);
-        commands.push_back({name, *kind, folder + name});
+        commands.push_back({name, *kind, place_on_node(launch, folder + name)});
         if (runs_under_faults(*kind)) groups_by_driver_.emplace(name, group.name);
       } else if (is_executable && !name.starts_with("helper_")) {
         scenario_.notes.push_back(

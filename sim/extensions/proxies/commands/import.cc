@@ -2,7 +2,6 @@
 #include "sim/extensions/proxies/commands/import.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 
 #include "sim/base/escape.h"
@@ -13,7 +12,6 @@
 #include "sim/cli/commands.h"
 #include "sim/command/show_result.h"
 #include "sim/extensions/proxies/import/import.h"
-#include "sim/output/files/output.h"
 #include "sim/scenario/recording_file.h"
 
 namespace ballast {
@@ -34,7 +32,7 @@ constexpr std::array import_options{
     OptionSpec{"--posts", "SHARE", "Share of requests that are POSTs, which nginx does not repeat"},
     OptionSpec{"--log", "FILE", "Take arrivals and service times from this access log or CSV"},
     OptionSpec{"--env", "NAME[=VALUE]",
-               "Expand this variable in a haproxy.cfg; by default to your environment's value",
+               "Expand this variable in the file; by default to your environment's value",
                Occurs::any_number},
     choice_option<importing::ServerFault>("--fault", "A fault of the first server, for 20s"),
     OptionSpec{"--fault-at", "TIME",
@@ -49,12 +47,7 @@ importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scena
                              .concurrency = arguments.number("--concurrency", 1, 1'000'000),
                              .rate = arguments.text("--rate"),
                              .fault = arguments.choice("--fault", importing::ServerFault::none)};
-  for (const std::string& each : arguments.all("--env")) {
-    const std::string name = each.substr(0, each.find('='));
-    const char* value = name == each ? std::getenv(name.c_str()) : &each[name.size() + 1];
-    if (value == nullptr) reject_value("--env", each, "a variable that is set, or NAME=VALUE");
-    answers.variables[name] = value;
-  }
+  answers.variables = variables_of_import(arguments);
   if (arguments.has("--rate") && !answers.rate.contains('/')) answers.rate += "/s";
   if (arguments.has("--rate") && !parse_rate(answers.rate).value)
     reject_value("--rate", arguments.text("--rate"), "a rate such as 200/s");
@@ -87,81 +80,17 @@ importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scena
   return answers;
 }
 
-// The remarks that can change the answer come first, and the harmless ones share a line.
-std::string remarks_listing(const Imported& imported) {
-  std::string text;
-  importing::Words harmless;
-  for (const bool warnings : {true, false}) {
-    for (const auto& [at, remark] : imported.remarks) {
-      if (remark.can_change_answer() != warnings) continue;
-      if (warnings || remark.fate == importing::Fate::taken) {
-        text += labelled(name_of(remark.fate),
-                         formatted("{}, {}: {}", visible(imported.place(at)), remark.directive,
-                                   joined(remark.reasons, "; ")));
-      } else {
-        harmless.push_back(formatted("{} ({})", remark.directive, visible(imported.place(at))));
-      }
-    }
-  }
-  if (!harmless.empty()) text += labelled("harmless", first_few(harmless));
-  for (const Note& each : imported.assumed) text += labelled("assumed", each.message);
-  return text;
-}
-
-ResultCell directives_of(const Imported& imported) {
-  std::vector<ResultRow> directives;
-  for (const auto& [at, remark] : imported.remarks) {
-    directives.push_back({{"line", at.line},
-                          {"text", remark.directive},
-                          {"fate", name_of(remark.fate)},
-                          {"reason", joined(remark.reasons, "; ")},
-                          {"matters", remark.can_change_answer()}});
-  }
-  return list_cell(directives);
-}
-
-// The model is not the product if it lacks a directive, so the user must accept each by its name.
-void require_acceptance(const Imported& imported, const std::string& file,
-                        const Arguments& arguments) {
-  InputError error{.exit_code = ExitCode::inconclusive};
-  importing::Words options;
-  for (const auto& [at, remark] : imported.remarks) {
-    if (remark.fate != importing::Fate::ignored ||
-        std::ranges::contains(arguments.all("--accept"), remark.directive))
-      continue;
-    const std::string sentence = remark.directive + ": " + joined(remark.reasons, "; ");
-    error.text += labelled("ignored", visible(imported.place(at)) + ", " + sentence);
-    const auto included = imported.included_files.find(at.source);
-    error.reports.push_back(
-        {.code = ErrorCode::unsupported,
-         .message = sentence,
-         .suggestion = remark.directive,
-         .source = included == imported.included_files.end() ? file : included->second,
-         .line = at.line,
-         .column = at.column});
-    const std::string option = "--accept " + shell_quoted(remark.directive);
-    if (!std::ranges::contains(options, option)) options.push_back(option);
-  }
-  if (options.empty()) return;
-  error.text = formatted(
-      "{}: the model of {} would not be this {}, because it lacks:\n{}Nothing was written. To go "
-      "on without {}, add: {}\n",
-      visible(file), in_quotes(utf8(imported.backend)), imported.product, error.text,
-      options.size() == 1 ? "it" : "them", joined(options, " "));
-  throw error;
-}
-
 Result import_result(const Imported& imported, const std::vector<Note>& notes,
                      const std::string& path, const std::string& command) {
   return {.headline = formatted("{}: {} behind {}", visible(utf8(imported.backend)),
                                 counted(imported.servers, "server"), imported.product),
-          .listing = remarks_listing(imported),
+          .listing = imported.listing(),
           .notes = notes,
           .next = {{"wrote", visible(path)}, {"run", command}},
           .data = {{"product", imported.product},
                    {"backend", imported.backend},
                    {"servers", std::uint64_t{imported.servers}},
-                   {"directives", directives_of(imported)},
+                   {"directives", imported.directives()},
                    {"assumed", json_cell(to_json(imported.assumed))},
                    {"file", path},
                    {"command", command}}};
@@ -224,8 +153,13 @@ Imported import_text(const Arguments& arguments, const std::string& file, std::s
     std::optional<Imported> imported = importing::import_proxy(file, text, answers, problems);
     if (imported) answers.assumed = answer_from_log(arguments, *imported, answers);
     if (!answers.assumed.empty()) imported = importing::import_proxy(file, text, answers, problems);
-    if (imported) require_acceptance(*imported, file, arguments);
-    if (imported) return std::move(*imported);
+    if (imported) {
+      imported->require_acceptance(file,
+                                   formatted("the model of {} would not be this {}",
+                                             in_quotes(utf8(imported->backend)), imported->product),
+                                   arguments);
+      return std::move(*imported);
+    }
   } catch (UsageError& question) {
     question.text = formatted("{}: {}", visible(file), question.text);
     question.reports.front().source = visible(file);
@@ -269,19 +203,14 @@ std::optional<std::string> proxy_configuration(const std::string& file) {
 }
 
 ExitCode execute_import(const Arguments& arguments) {
-  std::string path = arguments.has("--out") ? arguments.text("--out") : "scenario.json";
-  if (path.starts_with('-')) path = "./" + path;
+  const std::string path = path_of_import(arguments);
   ScenarioOptions options{path, {}, {}};
   const std::string file = arguments.text("FILE");
   const FileText content = read_file(file);
   if (content.status != FileStatus::complete) throw content.to_error(file);
   const Imported imported = import_text(arguments, file, content.text, options);
   const std::vector<Note> notes = notes_on_log(load_imported(options, imported));
-  std::error_code ignored;
-  if (std::filesystem::exists(std::filesystem::symlink_status(path, ignored)))
-    throw OutputError{ErrorCode::would_overwrite,
-                      "will not overwrite " + path + "; choose another name with --out"};
-  write_files({{path, imported.scenario, ""}}, {file});
+  write_import(path, imported.scenario, file);
   const std::string command = own_command("run") + shell_quoted(path) + scenario_arguments(options);
   return show_result(import_result(imported, notes, path, command), arguments);
 }

@@ -268,11 +268,6 @@ std::string scenario_text(const std::string& file, const std::string& proxy, Dra
 
 }  // namespace
 
-std::string Imported::place(Position at) const {
-  const auto file = included_files.find(at.source);
-  return formatted("line {}{}", at.line, file == included_files.end() ? "" : " of " + file->second);
-}
-
 bool is_proxy_configuration(std::string_view text) {
   Problems ignored;
   const std::optional<Value> root = parse_limited_json(text, "", ignored);

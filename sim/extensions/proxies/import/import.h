@@ -13,6 +13,7 @@
 #include "sim/base/problems.h"
 #include "sim/base/text.h"
 #include "sim/base/time.h"
+#include "sim/command/remarks.h"
 
 namespace ballast::importing {
 
@@ -51,28 +52,11 @@ struct Answers {
   std::uint64_t servers_in_log = 1;
 };
 
-// A directive is modelled, exactly or with a known difference, or it is harmless, or it is neither.
-BALLAST_ENUM(Fate, taken, approximated, harmless, ignored);
-
-struct Remark {
-  // An ignored directive has only its name here, because its values may be passwords.
-  std::string directive;
-  Fate fate = Fate::taken;
-  Words reasons = {};
-
-  bool can_change_answer() const { return fate == Fate::approximated || fate == Fate::ignored; }
-};
-
-struct Imported {
+struct Imported : Remarks {
   std::string product;
   std::string backend;
   std::size_t servers = 0;
-  std::size_t active_servers = 0;                       // These are neither backups nor disabled.
-  std::map<std::uint32_t, std::string> included_files;  // by Position::source
-  // An unread parameter has a remark of its own, at the position of its directive.
-  std::multimap<Position, Remark> remarks;
-  // Each code begins with "assumed_", which sets these apart among the notes of a scenario.
-  std::vector<Note> assumed;
+  std::size_t active_servers = 0;  // These are neither backups nor disabled.
   LogOptions logged;
   bool needs_posts = false;  // Answers::posts matters, and is missing
   std::string scenario;
@@ -80,9 +64,6 @@ struct Imported {
   // them at the same phase. It therefore starts at a random moment before this time, which is one
   // interval of the checks. Everything else must come that much later. The time is 0 for a model.
   Duration head_start;
-
-  // Returns "line 3", or "line 3 of sites/shop.conf".
-  std::string place(Position at) const;
 };
 
 // Whether the text looks like the configuration of a proxy, and not like a scenario.

@@ -62,7 +62,7 @@ class Ends(ServerCase):
             crash = f"import signal; signal.signal(14, lambda *_: {end}); signal.alarm(1)"
             command = shlex.join(["sh", "-c", script.format(f"{PYTHON} main.py")])
             self.play(store(before=crash, server=command), 1)
-            self.require_violation("assertion", code="program_ended")
+            self.require_violation("server_ended")
 
     def test_the_crash_of_a_worker_is_left_to_its_parent(self):
         worker = "os.fork() or (create_server(('', 81)), time.sleep(1), os.abort())"
@@ -93,7 +93,7 @@ class Names(ServerCase):
 
     def test_any_file_name_may_follow_the_prefix_of_a_command(self):
         name = "singleton_driver_read+write (ü).sh"
-        self.play(template({name: "true"}), 2)
+        self.play(template({name: "true"}), 0)
         history = (self.folder / "out/history.jsonl").read_text().splitlines()
         self.assertEqual({json.loads(line)["f"] for line in history}, {name})
 

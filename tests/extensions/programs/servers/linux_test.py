@@ -303,7 +303,7 @@ class Notes(ServerCase):
         self.logs("""print('FATAL long ago'); time.sleep(1)
 print('INFO no FATAL yet', 'ERROR harmless', sep='\\n')
 print('  12:00 [FATAL] no id'); print('INFO goodbye'); os._exit(1)""", code=1)
-        self.require_violation("server_ended", "1: [FATAL] no id", "goodbye")
+        self.require_violation("server_ended", "[FATAL] no id", "goodbye")
 
     def test_the_end_of_a_server_quotes_the_line_that_says_what_went_wrong(self):
         usage = ["Usage:", "  demo [flags]", "", "Flags:", "  --on-error string  the ERROR mode"]
@@ -326,11 +326,11 @@ print('  12:00 [FATAL] no id'); print('INFO goodbye'); os._exit(1)""", code=1)
             with self.subTest(cause):
                 prints = [f"print({line!r}, flush=True)" if line is not pause else "time.sleep(0.1)"
                           for line in lines]
-                self.logs("\n".join(["print('FATAL harmless', flush=True); time.sleep(1.5)",
+                self.logs("\n".join(["print('FATAL long ago', flush=True); time.sleep(1.5)",
                                      *prints, "os._exit(1)"]), code=1)
                 self.require_violation("server_ended", cause)
                 self.assertNotRegex(self.summary()["violations"][0]["sentence"],
-                                    "harmless|Flags|ERROR mode")
+                                    "long ago|Flags|ERROR mode")
 
     def test_a_busy_loop_is_named_and_a_sleeping_one_is_not(self):
         for turn, call in [("select.poll().poll(0)", "poll"), ("os.sched_yield()", "sched_yield"),

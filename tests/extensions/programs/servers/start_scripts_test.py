@@ -174,8 +174,7 @@ os.wait(); print(round(time.time() - os.fstat(beat).st_ctime))"""), 0)
         self.assertEqual(self.log(1).split()[-2:], ["7", "READY"])
 
     def test_a_limit_of_the_simulation_is_a_note_and_accuses_nobody(self):
-        for command, code in [("ln -s a b", "special_file_refused"),
-                              ("mkfifo p", "special_file_refused"),
+        for command, code in [("mkfifo p", "special_file_refused"),
                               ("ipcmk -Q", "unknown_system_call"),
                               ("echo >/var/log/a; cat /var/log/a", "log_file_stays_empty")]:
             self.play(script(f"echo READY; sleep 1; {command}; sleep 99"), 2)

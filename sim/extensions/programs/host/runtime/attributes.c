@@ -1,6 +1,6 @@
-// Reads and changes the modes and times of files. The simulator keeps those of the node's own
-// files, because they are the same for all processes and outlast a crash. The real files behind
-// them keep a fixed mode, so it makes no difference whether Ballast runs as root.
+// Reads and changes the modes, owners and times of files. The simulator keeps those of the node's
+// own files and of its image, because they are the same for all processes and outlast a crash. The
+// real files behind them keep a fixed mode, so it makes no difference whether Ballast runs as root.
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
 // --- Reading -------------------------------------------------------------------------------------
@@ -42,8 +42,8 @@ static const KnownAttributes* attributes_of(long inode) {
   if (known != NULL) return known;
   ask_about((struct ControlQuestion){.what = control_stat, .number = inode}, "", "");
   known = &shared.attributes[shared.attribute_count++ % COUNT(shared.attributes)];
-  *known = (KnownAttributes){inode, simulator.result, simulator.mode, simulator.modified,
-                             simulator.changed};
+  *known = (KnownAttributes){inode,           simulator.result,   simulator.mode,   simulator.user,
+                             simulator.group, simulator.modified, simulator.changed};
   return known;
 }
 
@@ -60,15 +60,27 @@ static bool take_own_attributes(struct stat* status, long inode) {
   status->st_ino = first_own_inode + own->file;
   status->st_dev = 1;
   status->st_mode = own->mode;
+  if (has_image) status->st_uid = own->user;
+  if (has_image) status->st_gid = own->group;
   status->st_atim = status->st_mtim = timespec_of(own->modified);
   status->st_ctim = timespec_of(own->changed);
   return true;
 }
 
+// Both return the inode by which the simulator knows a file, or 0 if it does not; see control_stat.
+static long inode_at(const Path* path) {
+  return path->image_file != 0 ? -path->image_file : own_inode(path);
+}
+static long inode_behind(int descriptor) {
+  const long image_file = kind_of(descriptor)->is_file ? descriptors[descriptor].image_file : 0;
+  return image_file != 0 ? -image_file : inode_of(descriptor);
+}
+
 // Hides the user, the file system and real time. The machine's files keep their times, by which
-// Python and Java validate their caches. `inode` is that of the private file, or 0.
+// Python and Java validate their caches. `inode` is a result of the two functions above.
 static void disguise(struct stat* status, long inode, bool is_machines) {
-  status->st_uid = status->st_gid = guest_user;
+  status->st_uid = user_ids.effective;
+  status->st_gid = group_ids.effective;
   status->st_nlink = 1;
   status->st_blksize = page_size;
   if (S_ISDIR(status->st_mode)) status->st_size = page_size;
@@ -86,7 +98,7 @@ static void disguise(struct stat* status, long inode, bool is_machines) {
 long do_fstat(int descriptor, struct stat* status) {
   const long error = KERNEL(fstat, descriptor, status);
   if (error != 0) return error;
-  disguise(status, inode_of(descriptor), is_shared_file(descriptor));
+  disguise(status, inode_behind(descriptor), is_shared_file(descriptor));
   if (kind_of(descriptor)->stat != NULL) kind_of(descriptor)->stat(descriptor, status);
   return 0;
 }
@@ -96,7 +108,7 @@ long stat_path(const Path* path, struct stat* status, int flags) {
   const char* const file = visible_file(path);
   const long error = KERNEL(newfstatat, AT_FDCWD, file, status, flags & AT_SYMLINK_NOFOLLOW);
   if (error != 0) return error;
-  disguise(status, own_inode(path), file != path->own.chars && !path->is_in_project);
+  disguise(status, inode_at(path), file != path->own.chars && !path->is_in_project);
   return 0;
 }
 
@@ -105,7 +117,7 @@ long do_newfstatat(int directory_descriptor, const char* name, struct stat* stat
     return do_fstat(directory_descriptor, status);
   }
   Path path;
-  const long error = resolve(directory_descriptor, name, &path);
+  const long error = resolve_with(flags, directory_descriptor, name, &path);
   return error != 0 ? error : note_if_missing(&path, stat_path(&path, status, flags));
 }
 
@@ -121,7 +133,7 @@ long do_faccessat(int directory_descriptor, const char* name, int mode) {
   Path path;
   long error = resolve(directory_descriptor, name, &path);
   if (error != 0) return error;
-  if (own_type(&path) != S_IFREG && descriptor_named(&path) < 0)
+  if (path.image_file == 0 && own_type(&path) != S_IFREG && descriptor_named(&path) < 0)
     return note_if_missing(&path, KERNEL(access, visible_file(&path), mode & ~W_OK));
   struct stat status;
   error = stat_path(&path, &status, 0);
@@ -144,20 +156,21 @@ long do_umask(int mask) {
 
 // Takes a name in a directory or, with a null name, the descriptor of the file itself. On one of
 // the machine's files the call succeeds without an effect, unless the effect would show.
-static long change_attribute(int descriptor, const char* name, struct ControlQuestion change) {
-  if (name == NULL) {
+static long change_attribute(int descriptor, const char* name, int flags,
+                             struct ControlQuestion change) {
+  if (name == NULL || (name[0] == 0 && (flags & AT_EMPTY_PATH))) {
     if (KERNEL(fcntl, descriptor, F_GETFD) < 0) return -EBADF;
-    change.number = inode_of(descriptor);
+    change.number = inode_behind(descriptor);
     notify_of_file(descriptor, IN_ATTRIB);
   } else {
     Path path;
-    const long error = resolve(descriptor, name, &path);
+    const long error = resolve_with(flags, descriptor, name, &path);
     if (error != 0) return error;
     // The C library changes a file that it has opened with O_PATH through this folder.
     static const char open_files[] = "/proc/self/fd/";
     if (starts_with(name, open_files))
-      return change_attribute(parse_number(name + length_of(open_files)), NULL, change);
-    change.number = own_inode(&path);
+      return change_attribute(parse_number(name + length_of(open_files)), NULL, 0, change);
+    change.number = inode_at(&path);
     if (change.number == 0 && shared_type(&path) == 0) return -ENOENT;
     const bool allows_exec = change.what == control_chmod && (change.size & S_IXUSR);
     if (change.number == 0 && allows_exec && do_faccessat(descriptor, name, X_OK) != 0)
@@ -169,31 +182,48 @@ static long change_attribute(int descriptor, const char* name, struct ControlQue
 }
 
 long do_fchmodat(int directory_descriptor, const char* name, int mode) {
-  return change_attribute(directory_descriptor, name,
+  return change_attribute(directory_descriptor, name, 0,
                           (struct ControlQuestion){.what = control_chmod, .size = mode & 07777});
 }
 long do_fchmod(int descriptor, int mode) { return do_fchmodat(descriptor, NULL, mode); }
 long do_chmod(const char* name, int mode) { return do_fchmodat(AT_FDCWD, name, mode); }
 
-// All users are the same, so these calls only look for the file.
-long do_fchownat(int directory_descriptor, const char* name) {
-  return do_faccessat(directory_descriptor, name, F_OK);
+// Without an image all users are the same, so the call only looks for the file.
+long do_fchownat(int directory_descriptor, const char* name, int user, int group, int flags) {
+  struct stat status;
+  const long error = do_newfstatat(directory_descriptor, name, &status, flags);
+  if (error != 0 || !has_image) return error;
+  const bool keeps_user = user == -1 || (uid_t)user == status.st_uid;
+  if (user_ids.effective != 0 && !(keeps_user && status.st_uid == user_ids.effective))
+    return -EPERM;
+  return change_attribute(
+      directory_descriptor, name, flags,
+      (struct ControlQuestion){.what = control_chown, .size = user, .at = group});
 }
-long do_chown(const char* name) { return do_access(name, F_OK); }
+long do_fchown(int descriptor, int user, int group) {
+  return has_image ? do_fchownat(descriptor, "", user, group, AT_EMPTY_PATH) : 0;
+}
+long do_chown(const char* name, int user, int group) {
+  return do_fchownat(AT_FDCWD, name, user, group, 0);
+}
+long do_lchown(const char* name, int user, int group) {
+  return do_fchownat(AT_FDCWD, name, user, group, AT_SYMLINK_NOFOLLOW);
+}
 
 // Each call takes the time of the last access, which is not kept, and then the modification time.
-long do_utimensat(int directory_descriptor, const char* name, const struct timespec* times) {
+long do_utimensat(int directory_descriptor, const char* name, const struct timespec* times,
+                  int flags) {
   struct ControlQuestion change = {.what = control_utime, .at = wall_time()};
   if (times != NULL && times[1].tv_nsec == UTIME_OMIT)
     return name == NULL ? 0 : do_faccessat(directory_descriptor, name, F_OK);
   if (times != NULL && times[1].tv_nsec != UTIME_NOW) change.at = span_of(&times[1]);
-  return change_attribute(directory_descriptor, name, change);
+  return change_attribute(directory_descriptor, name, flags, change);
 }
 
 long do_utimes(const char* name, const struct timeval* times) {
-  if (times == NULL) return do_utimensat(AT_FDCWD, name, NULL);
+  if (times == NULL) return do_utimensat(AT_FDCWD, name, NULL, 0);
   const struct timespec exact[] = {{0}, {times[1].tv_sec, times[1].tv_usec * 1000}};
-  return do_utimensat(AT_FDCWD, name, exact);
+  return do_utimensat(AT_FDCWD, name, exact, 0);
 }
 
 long do_utime(const char* name, const time_t* times) {

@@ -80,19 +80,19 @@ static const Call calls[512] = {
     // System V shared memory (shared_memory.c).
     QUIET(shmget), QUIET(shmat), QUIET(shmdt), QUIET(shmctl),
 
-    // The machine, the user and chance (machine.c).
-    BY(quiet, getrandom, fill_random), QUIET(getpid), QUIET(getppid), QUIET(getuid),
-    BY(quiet, geteuid, do_getuid), BY(quiet, getgid, do_getuid), BY(quiet, getegid, do_getuid),
-    QUIET(getresuid), BY(quiet, getresgid, do_getresuid), ANSWERS(getgroups, 0),
+    // The machine and chance (machine.c).
+    BY(quiet, getrandom, fill_random), QUIET(getpid), QUIET(getppid),
     QUIET(uname), QUIET(sysinfo), QUIET(getrusage), QUIET(getrlimit), QUIET(prlimit64),
     QUIET(setrlimit), QUIET(sched_getaffinity), ANSWERS(sched_setaffinity, 0),
     QUIET(sched_getparam), ANSWERS(sched_getscheduler, 0), ANSWERS(sched_setscheduler, 0),
     ANSWERS(sched_get_priority_min, 0), ANSWERS(sched_get_priority_max, 0),
-    ANSWERS(getpriority, 20), ANSWERS(setpriority, 0), QUIET(getcpu), QUIET(capget), QUIET(capset),
+    ANSWERS(getpriority, 20), ANSWERS(setpriority, 0), QUIET(getcpu),
     ANSWERS(personality, 0), ANSWERS(ioprio_set, 0),
-    // A server gives up its privileges, and stays the same user.
-    ANSWERS(setuid, 0), ANSWERS(setgid, 0), ANSWERS(setgroups, 0), ANSWERS(chroot, 0),
-    ANSWERS(setreuid, 0), ANSWERS(setregid, 0), ANSWERS(setresuid, 0), ANSWERS(setresgid, 0),
+    // Users (users.c).
+    QUIET(getuid), QUIET(geteuid), QUIET(getgid), QUIET(getegid), QUIET(getresuid),
+    QUIET(getresgid), QUIET(getgroups), QUIET(setuid), QUIET(setgid), QUIET(setgroups),
+    QUIET(setreuid), QUIET(setregid), QUIET(setresuid), QUIET(setresgid), QUIET(capget),
+    QUIET(capset), ANSWERS(chroot, 0),
 
     // Descriptors (descriptors.c). Libraries fall back from the calls that are missing.
     BY(reads, read, do_read), BY(reads, readv, do_readv), SWITCHES(write), SWITCHES(writev),
@@ -108,7 +108,7 @@ static const Call calls[512] = {
     SWITCHES(sendmsg), QUIET(sendfile), QUIET(shutdown), QUIET(getsockname), QUIET(getpeername),
     QUIET(getsockopt), QUIET(setsockopt), SWITCHES(sendmmsg), SWITCHES(recvmmsg),
 
-    // Files (paths.c, files.c, listing.c, space.c).
+    // Files (paths.c, links.c, files.c, names.c, listing.c, space.c).
     QUIET(open), QUIET(openat), QUIET(creat), QUIET(memfd_create), ANSWERS(openat2, -ENOSYS),
     ANSWERS(preadv2, -ENOSYS), ANSWERS(pwritev2, -ENOSYS),
     QUIET(pread64), PASSES(preadv), SWITCHES(pwrite64),
@@ -118,9 +118,8 @@ static const Call calls[512] = {
     BY(quiet, faccessat2, do_faccessat), QUIET(readlink), QUIET(readlinkat), QUIET(getcwd),
     QUIET(chdir), QUIET(fchdir), QUIET(mkdir), QUIET(mkdirat), QUIET(rmdir), SWITCHES(unlink),
     SWITCHES(unlinkat), SWITCHES(rename), SWITCHES(renameat), SWITCHES(renameat2), QUIET(link),
-    QUIET(linkat), BY(quiet, symlink, refuse_special_file), BY(quiet, mknod, refuse_special_file),
-    BY(quiet, symlinkat, refuse_special_file), BY(quiet, mknodat, refuse_special_file),
-    QUIET(truncate),
+    QUIET(linkat), QUIET(symlink), QUIET(symlinkat), BY(quiet, mknod, refuse_special_file),
+    BY(quiet, mknodat, refuse_special_file), QUIET(truncate),
     QUIET(ftruncate), QUIET(fallocate), ANSWERS(fadvise64, 0), ANSWERS(readahead, 0),
     SWITCHES(fsync), BY(switches, fdatasync, do_fsync), SWITCHES(sync),
     BY(switches, syncfs, do_sync), SWITCHES(msync), ANSWERS(sync_file_range, 0),
@@ -129,10 +128,10 @@ static const Call calls[512] = {
     ANSWERS(io_cancel, -EINVAL),
     // Watching files (inotify.c).
     QUIET(inotify_init), QUIET(inotify_init1), QUIET(inotify_add_watch), QUIET(inotify_rm_watch),
-    // Modes and times (attributes.c). Owners and extended attributes are not kept.
+    // Modes, owners and times (attributes.c). Extended attributes are not kept.
     QUIET(umask), QUIET(chmod), QUIET(fchmod), QUIET(fchmodat), BY(quiet, fchmodat2, do_fchmodat),
-    QUIET(utime), QUIET(utimes), QUIET(utimensat), QUIET(chown), BY(quiet, lchown, do_chown),
-    QUIET(fchownat), ANSWERS(fchown, 0),
+    QUIET(utime), QUIET(utimes), QUIET(utimensat), QUIET(chown), QUIET(lchown),
+    QUIET(fchownat), QUIET(fchown),
     ANSWERS(getxattr, -ENOTSUP), ANSWERS(lgetxattr, -ENOTSUP), ANSWERS(fgetxattr, -ENOTSUP),
     ANSWERS(setxattr, -ENOTSUP), ANSWERS(lsetxattr, -ENOTSUP), ANSWERS(fsetxattr, -ENOTSUP),
     ANSWERS(listxattr, -ENOTSUP), ANSWERS(llistxattr, -ENOTSUP), ANSWERS(flistxattr, -ENOTSUP),
@@ -207,6 +206,8 @@ static bool uses_own_file(long number, const greg_t* registers) {
     case SYS_rmdir:
     case SYS_link:
     case SYS_linkat:
+    case SYS_symlink:
+    case SYS_symlinkat:
     case SYS_unlink:
     case SYS_unlinkat:
     case SYS_rename:

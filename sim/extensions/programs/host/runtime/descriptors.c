@@ -50,7 +50,7 @@ long adopt(long descriptor, const Kind* kind) {
   hold((int)descriptor);
   known->kind = kind;
   known->number = 0;
-  known->inode = 0;
+  known->inode = known->image_file = 0;
   known->timeouts[0] = known->timeouts[1] = 0;
   known->syncs = known->is_nested = false;
   known->path[0] = known->listed[0] = 0;

@@ -1,7 +1,7 @@
 // Starts the host with its first program, and serves exec. The kernel's own exec would end the
 // host, so the host removes the old program from its process and loads the new one.
 //
-//   host PRIVATE_FOLDER GUEST_PATH_OF_FILE ARGUMENT...
+//   host PRIVATE_FOLDER IMAGE WORKING_FOLDER GUEST_PATH_OF_FILE ARGUMENT...
 #include <elf.h>
 
 #include "sim/extensions/programs/host/runtime/handlers.h"
@@ -151,6 +151,7 @@ long do_execve(const char* name, char** arguments, char** environment) {
   if (error != 0) return error;
   close_on_exec();
   reset_handlers();
+  reset_users_at_exec();
   forget_timers(/*keeps_alarm=*/true);
   forget_aio();
   detach_segments();
@@ -184,8 +185,9 @@ __attribute__((used)) void start_host(long* stack) {
   start_inotify();
   start_timerfd();
   start_scheduler(next_random(&seed));
-  start_paths(words[1]);
-  const long error = prepare_command(words[2], words + 3, environment);
+  start_paths(words[1], words[2], words[3]);
+  start_users();
+  const long error = prepare_command(words[4], words + 5, environment);
   if (error == -ENOEXEC) refuse("it is not built for Linux on x86-64, and has no #! line", "");
   if (error != 0) refuse("there is no executable file ", command.arguments[0]);
   const long entry = load_command();

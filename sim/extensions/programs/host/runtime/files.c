@@ -5,16 +5,13 @@
 
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
-static void note_name(const char* added, const char* removed) {
-  ask_about((struct ControlQuestion){.what = control_named}, added, removed);
-}
-
 // The copy of a machine's file keeps the mode of that file.
-static void note_new(const Path* path, int mode) {
+void note_new(const Path* path, int mode) {
   struct stat original;
-  const bool is_copy = KERNEL(stat, path->shared.chars, &original) == 0;
-  if (is_copy) mode = original.st_mode;
+  const bool is_copy = path->image_file != 0 || KERNEL(stat, path->shared.chars, &original) == 0;
+  if (is_copy && path->image_file == 0) mode = original.st_mode;
   ask_about((struct ControlQuestion){.what = is_copy ? control_copied : control_named,
+                                     .number = path->image_file,
                                      .size = without_umask(mode)},
             path->guest.chars, "");
   if (!is_copy) notify_of_path(path, IN_CREATE);
@@ -40,9 +37,8 @@ void note_reading(const char* real_path) {
 }
 
 long refuse_special_file(void) {
-  warn(
-      "special_file_refused",
-      "a node tried to make a symbolic link or a named pipe, which its simulated disk cannot hold");
+  warn("special_file_refused",
+       "a node tried to make a named pipe or a device, which its simulated disk cannot hold");
   return -EPERM;
 }
 
@@ -146,6 +142,20 @@ static bool copy_to_own(const Path* path) {
   return true;
 }
 
+long take_over(Path* path) {
+  Text target;
+  long error = prepare_own(path);
+  if (error == 0 && read_link(path, &target) == 0) {
+    error = write_link(path, target.chars);
+  } else if (error == 0 && !copy_to_own(path)) {
+    error = -ENOSPC;
+  }
+  if (error != 0) return error;
+  note_new(path, 0);
+  forget_image_file(path);
+  return 0;
+}
+
 long inode_of(int descriptor) {
   return descriptor >= 0 && descriptor < descriptor_count ? descriptors[descriptor].inode : 0;
 }
@@ -166,7 +176,11 @@ static void note_size(int descriptor, long size) {
   note_change(descriptor, (struct DeferredCall){.what = control_resized, .size = size}, NULL, 0);
 }
 
-static long open_own(const Path* path, int flags, int mode) {
+static long open_own(Path* path, int flags, int mode) {
+  if (path->image_file != 0 && shared_type(path) == S_IFREG && (flags & O_EXCL) == 0) {
+    const long error = take_over(path);
+    if (error != 0) return error;
+  }
   const bool is_new = own_type(path) == 0;
   if (is_new) {
     const int type = shared_type(path);
@@ -193,7 +207,7 @@ static long open_own(const Path* path, int flags, int mode) {
 }
 
 // All that a server writes below /var/log goes to its log. The file exists, but stays empty.
-static long open_log(const Path* path, int flags, int mode) {
+static long open_log(Path* path, int flags, int mode) {
   const long file = own_type(path) == 0 ? open_own(path, flags, mode) : -EEXIST;
   if (file >= 0) do_close((int)file);
   return open_log_file(path->guest.chars);
@@ -201,8 +215,12 @@ static long open_log(const Path* path, int flags, int mode) {
 
 long do_openat(int directory_descriptor, const char* name, int flags, int mode) {
   Path path;
-  const long error = resolve(directory_descriptor, name, &path);
+  const bool is_exclusive = (flags & O_CREAT) && (flags & O_EXCL);
+  const bool follows = !is_exclusive && (flags & O_NOFOLLOW) == 0;
+  const long error = (follows ? resolve : resolve_name)(directory_descriptor, name, &path);
   if (error != 0) return error;
+  if (!follows && (own_type(&path) == S_IFLNK || shared_type(&path) == S_IFLNK))
+    return is_exclusive ? -EEXIST : flags & O_DIRECTORY ? -ENOTDIR : -ELOOP;
   if ((flags & O_TMPFILE) == O_TMPFILE) return -EOPNOTSUPP;
   const int named = descriptor_named(&path);
   if (named >= 0 && (flags & O_DIRECTORY)) return -ENOTDIR;
@@ -234,8 +252,11 @@ long do_openat(int directory_descriptor, const char* name, int flags, int mode) 
   struct stat status;
   if (file < 0 || KERNEL(fstat, file, &status) != 0) return file;
   if (S_ISREG(status.st_mode)) note_reading(path.shared.chars);
-  if (S_ISDIR(status.st_mode)) return adopt_directory(file, &path);
-  return adopt(file, path.is_in_project ? &project_file : &shared_file);
+  const long adopted = S_ISDIR(status.st_mode)
+                           ? adopt_directory(file, &path)
+                           : adopt(file, path.is_in_project ? &project_file : &shared_file);
+  if (adopted >= 0) descriptors[adopted].image_file = path.image_file;
+  return adopted;
 }
 
 long do_open(const char* name, int flags, int mode) {
@@ -247,23 +268,6 @@ long do_creat(const char* name, int mode) {
 long do_memfd_create(void) { return adopt(pass_to_kernel(), &project_file); }
 
 // --- Looking -------------------------------------------------------------------------------------
-
-long do_readlinkat(int directory_descriptor, const char* name, char* target, size_t room) {
-  Text link;
-  long error = resolve_process_link(directory_descriptor, name, &link);
-  if (error == 0) {
-    const size_t size = least_of(link.size, room);
-    memcpy(target, link.chars, size);
-    return size;
-  }
-  Path path;
-  error = resolve(directory_descriptor, name, &path);
-  return error != 0 ? error : KERNEL(readlink, visible_file(&path), target, room);
-}
-
-long do_readlink(const char* name, char* target, size_t room) {
-  return do_readlinkat(AT_FDCWD, name, target, room);
-}
 
 // Every file system is the node's disk, an ext4.
 long do_statfs(long file, struct statfs* status) {
@@ -280,82 +284,6 @@ long do_statfs(long file, struct statfs* status) {
                             .f_frsize = page_size};
   return 0;
 }
-
-// --- Changing names. The machine's files can be neither removed nor renamed. ---------------------
-
-static long resolve_own(int directory_descriptor, const char* name, Path* path) {
-  const long error = resolve(directory_descriptor, name, path);
-  if (error != 0) return error;
-  if (lies_in(path->guest.chars, "/proc") && own_type(path) != 0) return -EACCES;
-  return shared_type(path) != 0 ? refuse_change(path) : own_type(path) == 0 ? -ENOENT : 0;
-}
-
-long do_mkdirat(int directory_descriptor, const char* name, int mode) {
-  Path path;
-  long error = resolve(directory_descriptor, name, &path);
-  if (error == 0) error = shared_type(&path) != 0 ? -EEXIST : prepare_own(&path);
-  if (error == 0) error = on_real_disk(KERNEL(mkdir, path.own.chars, 0755));
-  if (error == 0) note_new(&path, mode);
-  return error;
-}
-
-long do_unlinkat(int directory_descriptor, const char* name, int flags) {
-  Path path;
-  long error = resolve_own(directory_descriptor, name, &path);
-  if (error != 0) return error;
-  const struct stat removed = status_for_watches(&path);
-  error = KERNEL(unlinkat, AT_FDCWD, path.own.chars, flags);
-  if (error != 0) return error;
-  note_name("", path.guest.chars);
-  notify_of_removal(&path, &removed);
-  return 0;
-}
-
-// See FileChange::is_in_memory().
-static bool lies_in_tmpfs(const Path* path) {
-  return starts_with(path->guest.chars, "/run/") || starts_with(path->guest.chars, "/dev/shm/");
-}
-
-// `call` is renameat2 or linkat.
-static long name_anew(long call, int from_directory, const char* from, int to_directory,
-                      const char* to, unsigned flags) {
-  Path old, new;
-  long error = resolve_own(from_directory, from, &old);
-  if (error == 0) error = resolve(to_directory, to, &new);
-  if (error == 0 && simulator.is_confined && shared_type(&new) != 0)
-    error = call == SYS_linkat || flags != 0 ? -EEXIST : refuse_change(&new);
-  if (error == 0 && lies_in_tmpfs(&old) != lies_in_tmpfs(&new)) error = -EXDEV;
-  if (error == 0) error = prepare_own(&new);
-  if (error != 0) return error;
-  const struct stat replaced = status_for_watches(&new);
-  error = on_real_disk(
-      system_call(call, AT_FDCWD, (long)old.own.chars, AT_FDCWD, (long)new.own.chars, flags, 0));
-  if (error != 0) return error;
-  note_name(new.guest.chars, call == SYS_linkat ? "" : old.guest.chars);
-  call == SYS_linkat ? notify_of_path(&new, IN_CREATE) : notify_of_rename(&old, &new, &replaced);
-  return 0;
-}
-
-long do_renameat2(int from_directory, const char* from, int to_directory, const char* to,
-                  unsigned flags) {
-  enum { no_replace = 1 };  // file systems differ in the other flags that they offer
-  if (flags > no_replace) return -EINVAL;
-  return name_anew(SYS_renameat2, from_directory, from, to_directory, to, flags);
-}
-long do_renameat(int from_directory, const char* from, int to_directory, const char* to) {
-  return do_renameat2(from_directory, from, to_directory, to, 0);
-}
-long do_linkat(int from_directory, const char* from, int to_directory, const char* to) {
-  return name_anew(SYS_linkat, from_directory, from, to_directory, to, 0);
-}
-
-long do_mkdir(const char* name, int mode) { return do_mkdirat(AT_FDCWD, name, mode); }
-long do_unlink(const char* name) { return do_unlinkat(AT_FDCWD, name, 0); }
-long do_rmdir(const char* name) { return do_unlinkat(AT_FDCWD, name, AT_REMOVEDIR); }
-long do_rename(const char* from, const char* to) {
-  return do_renameat(AT_FDCWD, from, AT_FDCWD, to);
-}
-long do_link(const char* from, const char* to) { return do_linkat(AT_FDCWD, from, AT_FDCWD, to); }
 
 // --- Changing sizes, and syncing -----------------------------------------------------------------
 

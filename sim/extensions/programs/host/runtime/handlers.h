@@ -117,12 +117,26 @@ long do_shmat(int id, long address, int flags);
 long do_shmdt(long address);
 long do_shmctl(int id, int command, struct shmid_ds* status);
 
-// machine.c
-long do_getpid(void);
+// users.c
 long do_getuid(void);
+long do_geteuid(void);
+long do_getgid(void);
+long do_getegid(void);
 long do_getresuid(uid_t* real, uid_t* effective, uid_t* saved);
+long do_getresgid(gid_t* real, gid_t* effective, gid_t* saved);
+long do_setuid(uid_t id);
+long do_setgid(gid_t id);
+long do_setreuid(uid_t real, uid_t effective);
+long do_setregid(gid_t real, gid_t effective);
+long do_setresuid(uid_t real, uid_t effective, uid_t saved);
+long do_setresgid(gid_t real, gid_t effective, gid_t saved);
+long do_getgroups(int room, gid_t* list);
+long do_setgroups(unsigned count, const gid_t* list);
 long do_capget(cap_user_header_t header, cap_user_data_t sets);
 long do_capset(cap_user_header_t header, cap_user_data_t sets);
+
+// machine.c
+long do_getpid(void);
 long do_uname(struct utsname* names);
 long do_sysinfo(struct sysinfo* info);
 long do_getrusage(int who, struct rusage* usage);
@@ -201,6 +215,8 @@ long do_creat(const char* name, int mode);
 long do_memfd_create(void);
 long do_readlinkat(int directory_descriptor, const char* name, char* target, size_t room);
 long do_readlink(const char* name, char* target, size_t room);
+long do_symlinkat(const char* target, int directory_descriptor, const char* name);
+long do_symlink(const char* target, const char* name);
 long do_statfs(long file, struct statfs* status);
 long do_mkdirat(int directory_descriptor, const char* name, int mode);
 long do_unlinkat(int directory_descriptor, const char* name, int flags);
@@ -231,9 +247,12 @@ long do_umask(int mask);
 long do_fchmod(int descriptor, int mode);
 long do_fchmodat(int directory_descriptor, const char* name, int mode);
 long do_chmod(const char* name, int mode);
-long do_fchownat(int directory_descriptor, const char* name);
-long do_chown(const char* name);
-long do_utimensat(int directory_descriptor, const char* name, const struct timespec* times);
+long do_fchownat(int directory_descriptor, const char* name, int user, int group, int flags);
+long do_fchown(int descriptor, int user, int group);
+long do_chown(const char* name, int user, int group);
+long do_lchown(const char* name, int user, int group);
+long do_utimensat(int directory_descriptor, const char* name, const struct timespec* times,
+                  int flags);
 long do_utimes(const char* name, const struct timeval* times);
 long do_utime(const char* name, const time_t* times);
 

@@ -32,7 +32,7 @@
 long system_call(long number, long a, long b, long c, long d, long e, long f);
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
-enum { page_size = 4096, guest_user = 1000 };
+enum { page_size = 4096 };
 
 void* memcpy(void* to, const void* from, size_t size);
 void* memset(void* to, int byte, size_t size);
@@ -191,9 +191,15 @@ enum { init_id = 1 };
 // An answer to control_stat.
 typedef struct {
   long inode;
-  long long file, mode;
+  long long file, mode, user, group;
   Nanoseconds modified, changed;
 } KnownAttributes;
+
+// An answer to control_look.
+typedef struct {
+  uint64_t digest_and_flags;
+  long result;
+} KnownLook;
 
 // The memory that all processes of a server have in common. The simulator has no access to it.
 typedef struct __attribute__((aligned(page_size))) {
@@ -204,7 +210,7 @@ typedef struct __attribute__((aligned(page_size))) {
   size_t deferred_size;
   int holders[4 * max_sockets];  // See Descriptor::holders. A free slot has 0.
   int own_sdk_streams;           // This counts the streams that sdk.c has handed out.
-  uint64_t looks[1 << 14];       // See may_see().
+  KnownLook looks[1 << 14];      // See may_see().
   // The latest answers of this edition. They are replaced in turn, because the number of questions
   // must not depend on real inodes.
   KnownAttributes attributes[64];
@@ -371,6 +377,20 @@ void start_loader(const void* auxiliary);
 // Maps the executable at a real path, and fills the stack. Returns the first instruction.
 long load_program(const char* path, char** arguments, char** environment);
 
+// --- users.c -------------------------------------------------------------------------------------
+
+// Without an image, all users and groups are this one.
+enum { only_user = 1000 };
+typedef struct {
+  uid_t real, effective, saved;
+} Ids;
+extern Ids user_ids, group_ids;
+void start_users(void);
+void reset_users_at_exec(void);
+// These serve PR_SET_KEEPCAPS and PR_CAPBSET_READ.
+void keep_capabilities(bool keeps);
+long is_in_bounding_set(unsigned long number);
+
 // --- shared_memory.c -----------------------------------------------------------------------------
 
 void start_shared_memory(void);
@@ -433,6 +453,7 @@ typedef struct {
   uint64_t signals;         // A signalfd reads these.
   int process;              // A file of /proc describes this process, or none if this is 0.
   long inode;               // of a private file or folder; 0 for anything else
+  long image_file;          // See Path.
   Nanoseconds timeouts[2];  // SO_RCVTIMEO and SO_SNDTIMEO
   char path[max_path];      // of a directory
   char listed[256];         // the last name that getdents has returned
@@ -493,14 +514,16 @@ long write_syslog(const struct msghdr* message);
 long keep_flags(int descriptor, long flags);
 long ioctl_of_output(int descriptor, unsigned request, long argument);
 
-// --- paths.c, files.c and listing.c --------------------------------------------------------------
+// --- paths.c, links.c, files.c, names.c and listing.c --------------------------------------------
 
 // A path of the guest, and what stands for it.
 typedef struct {
   Text guest;   // absolute, without . and ..
-  Text shared;  // among the machine's files; empty if that is hidden
+  Text shared;  // among the files of the machine or the image; empty if that is hidden
   Text own;     // in the node's private folder
   bool is_in_project;
+  bool is_in_image;  // `shared` lies there.
+  long image_file;   // This is the number of that file if the node sees it, and otherwise 0.
 } Path;
 
 // A private file lies on the node's disk. A shared file is one of the machine's.
@@ -521,15 +544,36 @@ typedef struct {
 } Entry;
 
 extern Text guest_program, guest_directory;
-void start_paths(const char* private_folder);
+extern bool has_image;
+// The last two are empty without an image.
+void start_paths(const char* private_folder, const char* image, const char* working_folder);
 // Sets guest_program, which /proc/self/exe leads to.
 void set_program(const Path* path);
+// Both follow the symbolic links of the node and its image, but the second not at the last name.
 long resolve(int directory, const char* name, Path* path);
+long resolve_name(int directory, const char* name, Path* path);
+// Chooses between the two by AT_SYMLINK_NOFOLLOW.
+long resolve_with(int flags, int directory, const char* name, Path* path);
+// Fills a Path whose `guest` has no link on the way to its last name. Returns whether that is one.
+bool is_link(Path* path);
+// Reads a link of the node, the image or the machine.
+long read_link(const Path* path, Text* target);
+// The node has removed or replaced the image's file.
+void forget_image_file(Path* path);
+// Replaces the image's file by a private copy, which the node can change.
+long take_over(Path* path);
+// Makes the real file of a symbolic link, in a folder that exists.
+long write_link(const Path* path, const char* target);
+// Whether the guest sees no name in a folder.
+bool is_empty_folder(const Path* path);
+// Tells the simulator of a new private file or folder.
+void note_new(const Path* path, int mode);
 // Like read_process_link(), for a path that ends with the link.
 long resolve_process_link(int directory, const char* name, Text* target);
 // The descriptor that a path such as /dev/stdout or /dev/fd/63 stands for, or -1.
 int descriptor_named(const Path* path);
-// Both return the type of the file (S_IFREG, ...), or 0 if there is none.
+// Both return the type of the file (S_IFREG, ...), or 0 if there is none. The second follows a link
+// of the machine.
 int own_type(const Path* path);
 int shared_type(const Path* path);
 // The real inode of the private file or folder, or 0 if there is none.

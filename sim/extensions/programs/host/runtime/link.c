@@ -34,6 +34,8 @@ void ask(struct ControlQuestion question) {
 
 void ask_about(struct ControlQuestion question, const char* path, const char* second_path) {
   question.wall = wall_time();
+  question.user = user_ids.effective;
+  question.group = group_ids.effective;
   ask_with(question, (struct iovec){(char*)path, length_of(path) + 1},
            (struct iovec){(char*)second_path, length_of(second_path) + 1});
 }

@@ -33,6 +33,17 @@ static void read_folder(const char* path, const char* last) {
   }
 }
 
+static void read_own_folder(const Path* path, const char* last) {
+  const int first = entry_count;
+  read_folder(path->own.chars, last);
+  for (int i = first; i < entry_count && simulator.has_links; ++i) {
+    Path file = {.own = path->own};
+    append(&file.own, "/");
+    append(&file.own, entries[i]->name);
+    if (own_type(&file) == S_IFLNK) entries[i]->type = DT_LNK;
+  }
+}
+
 static void read_shared_folder(const Path* path, const char* last) {
   const int first = entry_count;
   read_folder(path->shared.chars, last);
@@ -77,22 +88,34 @@ static void sort_entries(void) {
   }
 }
 
+static void collect_entries(const Path* path, const char* last) {
+  buffer_size = 0;
+  entry_count = 0;
+  lists_processes = compare(path->guest.chars, "/proc") == 0;
+  if (lists_processes) add_processes(last);
+  if (own_type(path) == S_IFDIR) read_own_folder(path, last);
+  const bool is_in_flux = !has_image && compare(path->guest.chars, "/tmp") == 0;
+  if (compare(path->guest.chars, BALLAST_PYTHON_DIRECTORY) == 0) {
+    add_entry(python_module, DT_UNKNOWN);
+  } else if (!is_in_flux && compare(path->guest.chars, BALLAST_SDK_DIRECTORY) != 0) {
+    read_shared_folder(path, last);
+  }
+}
+
+bool is_empty_folder(const Path* path) {
+  collect_entries(path, "");
+  for (int i = 0; i < entry_count; ++i) {
+    if (compare(entries[i]->name, ".") != 0 && compare(entries[i]->name, "..") != 0) return false;
+  }
+  return true;
+}
+
 long do_getdents64(int descriptor, char* out, unsigned room) {
   Path path;
   const long error = resolve(descriptor, ".", &path);
   if (error != 0) return error;
   char* const last = descriptors[descriptor].listed;
-  buffer_size = 0;
-  entry_count = 0;
-  lists_processes = compare(path.guest.chars, "/proc") == 0;
-  if (lists_processes) add_processes(last);
-  if (own_type(&path) == S_IFDIR) read_folder(path.own.chars, last);
-  if (compare(path.guest.chars, BALLAST_PYTHON_DIRECTORY) == 0) {
-    add_entry(python_module, DT_UNKNOWN);
-  } else if (compare(path.guest.chars, "/tmp") != 0 &&  // which is in flux
-             compare(path.guest.chars, BALLAST_SDK_DIRECTORY) != 0) {
-    read_shared_folder(&path, last);
-  }
+  collect_entries(&path, last);
   sort_entries();
   size_t size = 0;
   for (int i = 0; i < entry_count; ++i) {

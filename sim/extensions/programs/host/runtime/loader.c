@@ -80,6 +80,14 @@ static Image load(const char* path, long base) {
   return image;
 }
 
+// The dynamic loader is a file of the node, like any other.
+static Image load_interpreter(const char* name) {
+  Path path;
+  if (resolve(AT_FDCWD, name, &path) != 0 || (own_type(&path) == 0 && shared_type(&path) == 0))
+    refuse("its node lacks the dynamic loader ", name);
+  return load(visible_file(&path), reserve(1 << 24));
+}
+
 static char* const vdso_page = (char*)CLOCK_PAGE + page_size;
 
 void start_loader(const void* auxiliary) {
@@ -127,7 +135,7 @@ long load_program(const char* path, char** arguments, char** environment) {
   is_go = false;
   const Image program = load(path, program_base);
   const Image interpreter =
-      program.interpreter[0] == 0 ? (Image){0} : load(program.interpreter, reserve(1 << 24));
+      program.interpreter[0] == 0 ? (Image){0} : load_interpreter(program.interpreter);
   char* const random = next_text;
   next_text += fill_random(random, 16);
   const long auxiliary[][2] = {{AT_PHDR, program.headers},
@@ -141,10 +149,10 @@ long load_program(const char* path, char** arguments, char** environment) {
                                {AT_EXECFN, keep_text(guest_program.chars)},
                                {AT_PAGESZ, page_size},
                                {AT_CLKTCK, 100},
-                               {AT_UID, guest_user},
-                               {AT_EUID, guest_user},
-                               {AT_GID, guest_user},
-                               {AT_EGID, guest_user},
+                               {AT_UID, user_ids.real},
+                               {AT_EUID, user_ids.effective},
+                               {AT_GID, group_ids.real},
+                               {AT_EGID, group_ids.effective},
                                {AT_SECURE, 0},
                                {AT_HWCAP, own_auxiliary_value(AT_HWCAP)},
                                {AT_HWCAP2, own_auxiliary_value(AT_HWCAP2)},

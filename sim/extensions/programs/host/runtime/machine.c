@@ -20,39 +20,6 @@ long fill_random(char* bytes, size_t size) {
 }
 
 long do_getpid(void) { return guest_pid; }
-long do_getuid(void) { return guest_user; }
-
-long do_getresuid(uid_t* real, uid_t* effective, uid_t* saved) {
-  *real = *effective = *saved = guest_user;
-  return 0;
-}
-
-// Returns the number of structs that the caller's version of the interface has. For an unknown
-// version it returns 0, and names the present one.
-static int count_capability_sets(cap_user_header_t header) {
-  if (header->version == _LINUX_CAPABILITY_VERSION_1) return 1;
-  if (header->version == _LINUX_CAPABILITY_VERSION_2 ||
-      header->version == _LINUX_CAPABILITY_VERSION_3)
-    return 2;
-  header->version = _LINUX_CAPABILITY_VERSION_3;
-  return 0;
-}
-
-// The guest is an ordinary user, who has no capability and can get none.
-long do_capget(cap_user_header_t header, cap_user_data_t sets) {
-  const int count = count_capability_sets(header);
-  if (sets == NULL) return 0;
-  memset(sets, 0, count * sizeof *sets);
-  return count == 0 ? -EINVAL : 0;
-}
-
-long do_capset(cap_user_header_t header, cap_user_data_t sets) {
-  const int count = count_capability_sets(header);
-  for (int i = 0; i < count; ++i) {
-    if (sets[i].effective | sets[i].permitted | sets[i].inheritable) return -EPERM;
-  }
-  return count == 0 ? -EINVAL : 0;
-}
 
 long do_uname(struct utsname* names) {
   *names = (struct utsname){"Linux", "node", BALLAST_GUEST_RELEASE, "#1", "x86_64", "(none)"};

@@ -128,7 +128,7 @@ static Description describe(int id) {
                          .name = snapshot->name,
                          .state = is_zombie,
                          .thread_count = 1,
-                         .user = guest_user};
+                         .user = (int)user_ids.real};
   if (entry.is_zombie) return process;
   process.state = snapshot->state;
   process.thread_count = snapshot->thread_count;

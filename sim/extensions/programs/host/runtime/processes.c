@@ -480,7 +480,7 @@ long do_waitid(int type, int id, siginfo_t* info, int options, struct rusage* us
   const SignalCause end = end_of((int)child, status);
   info->si_code = end.code;
   info->si_pid = end.process;
-  info->si_uid = guest_user;
+  info->si_uid = user_ids.real;
   info->si_status = (int)end.value;
   return 0;
 }

@@ -52,10 +52,10 @@ static long create_segment(key_t key, size_t size, int mode) {
     return -ENOMEM;
   segments.file_size += whole_pages(size);
   const struct ipc_perm owner = {.__key = key,
-                                 .uid = guest_user,
-                                 .gid = guest_user,
-                                 .cuid = guest_user,
-                                 .cgid = guest_user,
+                                 .uid = user_ids.effective,
+                                 .gid = group_ids.effective,
+                                 .cuid = user_ids.effective,
+                                 .cgid = group_ids.effective,
                                  .mode = mode};
   *segment = (Segment){
       ++segments.last_id,

@@ -115,7 +115,7 @@ int take_pending(uint64_t wanted, siginfo_t* info) {
   *info = (siginfo_t){.si_signo = signal, .si_code = causes[signal].code};
   info->si_pid = causes[signal].process;
   info->si_ptr = (void*)causes[signal].value;  // This shares its place with si_status.
-  info->si_uid = guest_user;
+  info->si_uid = user_ids.real;
   return signal;
 }
 

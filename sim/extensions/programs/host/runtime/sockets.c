@@ -288,7 +288,7 @@ long do_getsockopt(int descriptor, int level, int name, void* value, socklen_t* 
   const int result = (int)ask_socket(descriptor, socket_get_option, 0, (long)level << 16 | name);
   if (result < 0) return result;
   if (wants_peer) {
-    const struct ucred peer = {result, guest_user, guest_user};
+    const struct ucred peer = {result, user_ids.effective, group_ids.effective};
     memcpy(value, &peer, *size = least_of(*size, sizeof peer));
   } else {
     memcpy(value, &result, *size = least_of(*size, sizeof result));

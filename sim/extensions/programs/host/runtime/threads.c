@@ -150,8 +150,11 @@ long do_prctl(int option, unsigned long argument) {
     const size_t length = length_of(name);
     memset(current->name, 0, sizeof current->name);
     memcpy(current->name, name, length < sizeof current->name ? length : sizeof current->name - 1);
-  } else if (option != PR_SET_DUMPABLE && option != PR_SET_NO_NEW_PRIVS &&
-             option != PR_SET_KEEPCAPS) {
+  } else if (option == PR_SET_KEEPCAPS) {
+    keep_capabilities(argument != 0);
+  } else if (option == PR_CAPBSET_READ && has_image) {
+    return is_in_bounding_set(argument);
+  } else if (option != PR_SET_DUMPABLE && option != PR_SET_NO_NEW_PRIVS) {
     return -EINVAL;
   }
   return 0;

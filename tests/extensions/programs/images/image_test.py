@@ -1,0 +1,214 @@
+"""An image is the root of its nodes. The real kernel is the oracle for changes to its files."""
+import gzip
+import io
+import json
+import os
+import pathlib
+import random
+import shutil
+import subprocess
+import tarfile
+
+import pytest
+
+import simulator
+from differential import chosen_cases
+from small_images import (base_layer, digest, folder_entry, hard_link, layer, link, log, play, save,
+                          script, timed_log, write_layout)
+
+pytestmark = [pytest.mark.area, pytest.mark.needs("host")]
+BASE = base_layer()
+
+
+@pytest.fixture(autouse=True)
+def cache(folder, monkeypatch):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(folder / "cache"))
+    return folder / "cache/ballast/images"
+
+
+def image(*layers, **defaults):
+    save("image.tar", {"app:1": ([BASE, *map(layer, layers)], defaults)})
+
+
+def extract(data, to):
+    subprocess.run(["tar", "-x", "--no-same-owner", "-C", to], input=data, check=True)
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("form", ["archive", "compressed", "layout", "layout in an archive"])
+def test_the_defaults_of_the_image_start_the_node(form):
+    layers = [BASE, layer({"entry": '#!/bin/sh\necho "$1 $PWD $A $HOME $LANG"; id; sleep 999'})]
+    defaults = {"Entrypoint": ["/entry"], "Cmd": ["it's two"], "Env": ["A=1", "LANG=de"],
+                "WorkingDir": "/srv/new", "User": "db"}
+    if form.startswith("layout"):
+        write_layout("image", layers, defaults)
+    else:
+        save("image", {"app:1": (layers, defaults)})
+    if form == "compressed":
+        pathlib.Path("image").write_bytes(gzip.compress(pathlib.Path("image").read_bytes(), 1))
+    path = shutil.make_archive("all", "tar", "image") if form.endswith("an archive") else "image"
+    play({"app": {"image": path, "ready": True, "environment": {"A": "2"}}})
+    assert log() == ["it's two /srv/new 2 /var/db de", "uid=70(db) gid=71(db) groups=71(db)"]
+
+
+def test_layers_remove_and_replace_what_lies_below():
+    image({"d/gone": "", "d/sub/x": "", "d/stays": "1\n", "o/old": "", "o/sub/old": "", "f/x": ""},
+          {"d/.wh.gone": "", "d/.wh.sub": "", "o/sub/new": "", "o/.wh..wh..opq": "", "f": "file\n",
+           "d/same": hard_link("d/stays"), "lib/through": "link\n"})
+    play({"app": script("ls -1 /d /o/*; cat /d/same /f /usr/lib/through")})
+    assert log() == ["/d:", "same", "stays", "/o/sub:", "new", "1", "file", "link"]
+
+
+def test_no_entry_writes_outside_the_cache_and_no_link_shows_the_machine(folder):
+    outside = folder / "outside"
+    outside.mkdir()
+    (outside / "secret").write_text("real\n")
+    image({"out": link(str(outside)), "up": link("../" * 9 + str(outside)[1:]),
+           "shells": link("/etc/shells"), "secret": link(f"{outside}/secret")},
+          {"out/a": "a\n", "up/b": "b\n", "../" * 9 + f"{outside}/c": "c\n", "out/.wh.secret": ""})
+    play({"app": script(f"""exec 2>/dev/null; cat /shells /secret /out/secret {outside}/secret
+        ln -s {outside}/secret /mine; cat /mine; echo new >/mine; echo d >/up/d; cat /out/*
+        ls /ballast {simulator.BALLAST}; chmod 0 /out /out/a; rm -r /out/*""")})
+    assert log() == ["a", "b", "c", "d", "new"]
+    assert {each.name: each.read_text() for each in outside.iterdir()} == {"secret": "real\n"}
+
+
+def test_a_plain_folder_is_shared_and_never_changed(folder, cache):
+    os.mkdir("root")
+    for each in (BASE, layer({"data": "old\n"})):
+        extract(each, "root")
+    play({"app": {**script("cat /data; echo new >/data; rm /etc/group", "root"), "count": 2}})
+    assert log(1) == log(2) == ["old"]
+    assert (folder / "root/data").read_text() == "old\n" and (folder / "root/etc/group").exists()
+    assert not cache.exists()
+
+
+def random_changes(seed):
+    """A folder of the image cannot be renamed, but mv then copies it."""
+    chance = random.Random(seed)
+
+    def path():
+        return "/".join(chance.choices("abcl", k=chance.choice([1, 1, 2, 2, 3])))
+
+    forms = ["echo {2} >{0}", "echo {2} >>{0}", "rm {0}", "rm -r {0}", "mkdir {0}", "rmdir {0}",
+             "mv -T {0} {1}", "mv -T {0} {1}", "ln -sT {0} {1}", "chmod 7{3}0 {0}", "cat {0}"]
+    return [chance.choice(forms).format(path(), path(), number, number % 8) + "; echo $?"
+            for number in range(30)]
+
+
+SHOW = """show() { for f in $1/*; do [ -L $f -o -e $f ] || continue; stat -c '%n %a %F' $f
+  if [ -L $f ]; then readlink $f; elif [ -d $f ]; then show $f; else cat $f; fi; done; }"""
+
+
+@pytest.mark.parametrize("seed", chosen_cases(range(12), int))
+def test_changes_to_its_files_act_as_on_linux_and_outlast_a_power_loss(seed):
+    files = {"w/a": folder_entry(), "w/a/a": "1\n", "w/a/b": folder_entry(), "w/a/b/c": "2\n",
+             "w/a/l": link("../b"), "w/b": "3\n", "w/c": folder_entry(), "w/l": link("a/b")}
+    image(files)
+    os.mkdir("real")
+    extract(layer(files), "real")
+    changes = "\n".join(["exec 2>/dev/null; umask 022", SHOW, *random_changes(seed)])
+    real = subprocess.run(["sh", "-c", f"{changes}\necho end; show ."], cwd="real/w", text=True,
+                          stdout=subprocess.PIPE, env={"PATH": os.environ["PATH"]}, check=False)
+    results, listing = (part.splitlines() for part in real.stdout.split("end\n"))
+    play({"app": script(f"{SHOW}\ncd /w; if ! [ -e /done ]; then\n{changes}\n"
+                        "echo >/done; sync; fi; show .")},
+         faults=[{"at": "2s", "for": "1s", "crash": "app"}])
+    assert log() == results + listing + listing
+
+
+def test_a_power_loss_may_undo_a_removal_but_never_loses_the_content():
+    image({"data/kept": "old\n", "data/gone": "old\n"})
+    outcomes = set()
+    for seed in range(1, 9):
+        play({"app": script("cat /data/*; echo -; mv /data/kept /data/moved; rm /data/gone")},
+             "--seed", seed, faults=[{"at": "2s", "for": "1s", "crash": "app"}])
+        outcomes.add(log()[3:].index("-"))
+        assert log()[3] == "old"
+    assert outcomes == {1, 2}
+
+
+def test_root_can_change_its_user_and_the_owner_of_a_file():
+    image({"var/db": folder_entry(uid=70, gid=71, mode=0o700), "var/conf": ""})
+    play({"app": script("""exec 2>/dev/null; stat -c '%u %g %a' /var/db /var/conf
+        chown db:staff /var/conf; sync
+        setpriv --reuid db --regid db --clear-groups sh -c 'id -u; : >/var/db/x
+          chown root /var/db/x; echo $?; setpriv --reuid 0 id || echo denied'
+        stat -c '%u %g' /var/db/x""")},
+         faults=[{"at": "2s", "for": "1s", "crash": "app"}])
+    steps = ["70", "1", "denied", "70 71"]
+    assert log() == ["70 71 700", "0 0 644", *steps, "70 71 700", "70 50 644", *steps]
+
+
+def test_a_node_without_an_image_can_make_links():
+    steps = "mkdir d; echo 1 >d/f; ln -s d l; ln -s $PWD/l/f m; ln -s /etc/hostname n; sync"
+    node = script(f"[ -L m ] || {{ {steps}; }}; cat m n; readlink l; stat -c %F m")
+    del node["image"]
+    play({"app": node}, faults=[{"at": "2s", "for": "1s", "crash": "app"}])
+    assert log() == ["1", "n1", "d", "symbolic link"] * 2
+
+
+def test_a_result_replays_elsewhere_and_notices_another_image(folder, monkeypatch):
+    image({"data": "1\n", "unread": "1"})
+    summary = play({"app": script("cat /data; ls -li /usr/lib", check_determinism=True)})
+    with tarfile.open("image.tar") as archive:
+        config = json.load(archive.extractfile("manifest.json"))[0]["Config"]
+    assert summary["trial_start"]["app"]["image"] == "sha256:" + config.removesuffix(".json")
+    shutil.copytree("out", "other/place/out")
+    shutil.move("image.tar", "other/place")
+    os.chdir("other/place")
+    monkeypatch.setenv("XDG_CACHE_HOME", str(folder / "other/cache"))
+
+    def replay():
+        done = simulator.ballast("replay", "out", "--allow-programs", "--json", code=None)
+        return json.loads(done.stdout)
+
+    assert replay()["reproduced"] and replay()["same_program"]
+    image({"data": "1\n", "unread": "2"})
+    assert not replay()["same_program"]
+
+
+def test_groups_start_after_others_are_ready_or_done():
+    image()
+    waits = {"command": "sh -c '[ -e /up ]'"}
+    play({"app": script("echo app", after=["migrate"]),
+          "migrate": {"image": "image.tar", "server": "sh -c 'echo begin; sleep 1'",
+                      "runs_once": True, "after": ["db"]},
+          "db": script("sleep 1.5; : >/up; echo up", ready=waits)}, duration="9s",
+         faults=[{"at": "6s", "for": "1s", "crash": ["app", "migrate", "db"]}])
+    (app, again), (migrate,), (db, _) = ([at for at, _ in timed_log(node)] for node in (1, 2, 3))
+    assert db < migrate < db + 1.2 and 1 < app - migrate < 1.2
+    assert again == pytest.approx(7, abs=0.1)
+
+
+@pytest.mark.parametrize("more", [{"after": ["app"]}, {"after": ["nobody"]}, {"user": "nobody"},
+                                  {"image": "postgres:16"}, {"image": "image.tar#other"},
+                                  {"server": "python3"}, {"ready": {"command": "pg_isready"}},
+                                  {"server": "sh -c 'exit 3'", "runs_once": True}])
+def test_a_group_that_cannot_start_is_refused(more):
+    image()
+    assert len(play({"app": {**script(""), **more}}, code=65)["errors"]) == 1
+
+
+@pytest.mark.parametrize("damage", ["cut", "changed", "huge"])
+def test_a_bad_archive_is_refused_and_leaves_nothing_in_the_cache(damage, cache):
+    image({"data": "precious" * 999})
+    whole = pathlib.Path("image.tar").read_bytes()
+    if damage == "huge":
+        info = tarfile.TarInfo("huge")
+        info.size = 17 << 30
+        save("image.tar", {"app:1": ([info.tobuf() + bytes(9999)], {})})
+    else:
+        pathlib.Path("image.tar").write_bytes(
+            whole[:len(whole) // 2] if damage == "cut" else whole.replace(b"precious", b"poisoned"))
+    assert len(play({"app": script("")}, code=65)["errors"]) == 1
+    assert not list(cache.glob("*"))
+
+
+def test_the_cache_has_one_entry_for_each_digest(cache):
+    for size in range(50, 70, 3):  # The padding of SHA-256 depends on the size.
+        image(Labels={"padding": "x" * size})
+        play({"app": script("")})
+        with tarfile.open(fileobj=io.BytesIO(pathlib.Path("image.tar").read_bytes())) as archive:
+            config = json.load(archive.extractfile("manifest.json"))[0]["Config"]
+            assert (cache / digest(archive.extractfile(config).read())[7:]).is_dir()
