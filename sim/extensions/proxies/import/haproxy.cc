@@ -340,6 +340,10 @@ class Backend {
       return draft_.note(option, Fate::harmless, "no server is checked");
     Words words = option.words;
     for (const Directive* step : check_steps_) {
+      if (step->words[0] == "http-check" && option.word(1) != "httpchk") {
+        draft_.ignore(*step, "http-check", "it needs option httpchk");
+        continue;
+      }
       words.append_range(step->words);
       if (step->words[0] == "http-check" && step->word(1) == "expect") read_expectation(*step);
     }
@@ -380,7 +384,8 @@ class Backend {
       if (count > 1'000) draft_.note(*line, Fate::approximated, "at most 1,000");
     }
     if (const Directive* line = last_["option:redispatch"]) {
-      const bool is_off = line->words[0] == "no" || line->word(2) == "0";
+      // The manual says that the interval 0 turns it off, but HAProxy 2.6 still redispatches.
+      const bool is_off = line->words[0] == "no";
       draft_.take(*line, "retry_to", json_of(is_off ? "same" : "redispatch"));
       if (!is_off && !line->word(2).empty() && line->word(2) != "-1")
         draft_.ignore(*line, "option redispatch", "the model has only the default interval");

@@ -48,6 +48,7 @@ for line in sys.stdin:
     if body["type"] == "add":
         kept.append(body["element"])
         globals()[sys.argv[1]](kept)
-    reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"],
-             "value": sorted(set(kept))}
+    reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
+    if body["type"] == "read":
+        reply["value"] = sorted(set(kept))
     print(json.dumps({"src": message["dest"], "dest": message["src"], "body": reply}), flush=True)

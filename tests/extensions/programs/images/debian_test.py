@@ -20,6 +20,7 @@ set -e
 if [ "$(id -u)" = 0 ]; then
   find "$PGDATA" ! -user postgres -exec chown postgres {} +
   chmod 700 "$PGDATA"
+  install -d -o postgres /var/run/postgresql
   exec gosu postgres "$0" "$@"
 fi
 if [ ! -e "$PGDATA/complete" ]; then
