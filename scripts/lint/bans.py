@@ -84,7 +84,7 @@ BANS = [
 # rules.
 WORDS = [
     Ban("unfinished", r"\b(FIX" + "ME|TOD" + "O|X" + r"XX|HA" + r"CK)\b",
-        "finish it, or say in sim/decisions why not", "// TOD" + "O", ""),
+        "finish it, or say in the folder's README why not", "// TOD" + "O", ""),
     Ban("machine path", r"(^|[^\w.])/(work|farm|root|home/\w+)/",
         "a path from the root of the tree", "// see /ro" + "ot/notes", ""),
     Ban("ticket", r"\b[Ii]ssue #?\d+\b", "the reason itself: tickets are not part of the tree",

@@ -344,7 +344,7 @@ WRITTEN = {"summary.md", "violation.md", "shrunk.md"}
 
 
 @rule("dead reference", {"sim/README.md": "see `sim/kernel/sundial.h`\n"},
-      {"sim/base/a.cc": "// See sim/decisions/sundial.md.\n"},
+      {"sim/base/a.cc": "// See sim/kernel/sundial.md.\n"},
       {"sim/README.md": "see `results/sundial.md`\n"},
       {"results/a.md": "run `scripts/sundial -q`\n"},
       {"results/a.md": "see `sundial.md`\n"}, {"sim/README.md": "see `tests/sundial/`\n"})

@@ -1,5 +1,5 @@
 // Ends work that nobody waits for any more: after Ctrl-C, at a time limit, or when a parallel
-// search has its answer. Decision 0034 explains why the condition belongs to the thread, and why a
+// search has its answer. README.md explains why the condition belongs to the thread, and why a
 // cancelled run throws.
 #pragma once
 

@@ -1,5 +1,5 @@
 // The list of a struct's fields; describe.h shows how to write one. A std::tuple would do, but
-// takes far longer to compile (sim/decisions/0009-fields-instead-of-tuples.md).
+// takes far longer to compile (sim/base/README.md).
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // Counts the work of a thread in a way that is the same on every machine, idle or busy. The default
-// budget of a search is an amount of this work; see decision 0034.
+// budget of a search is an amount of this work; see sim/base/README.md.
 #pragma once
 
 #include <cstdint>

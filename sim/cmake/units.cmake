@@ -1,5 +1,5 @@
 # Says which sources are compiled together, and which are barely optimised. All patterns are matched
-# against paths from the top of the tree. sim/decisions/0012-build-time.md gives the reasons.
+# against paths from the top of the tree. sim/cmake/README.md gives the reasons.
 
 # Cold code runs before or after a run: it reads options, starts runs, or explains their results.
 # All other code is hot, and gets -O2. CMake allows only nine pairs of parentheses in a pattern.

@@ -16,7 +16,7 @@
 namespace ballast::history {
 
 // The words of a client's Operation (sim/protocol/request.h), and three that only recorded
-// histories have: append, txn and transfer. See sim/decisions/0013-client-operations.md.
+// histories have: append, txn and transfer. See sim/protocol/README.md.
 BALLAST_ENUM(Action, read, write, cas, append, delete_, enqueue, dequeue, acquire, release, add,
              propose, txn, transfer);
 

@@ -21,7 +21,7 @@ namespace ballast {
 // A copy pops the same sequence. A new queue owns no memory, and a queue allocates nothing once it
 // has reached its peak size. Up to about 2,000 events live in a tournament tree. Further events
 // wait in a timing wheel and come out in sorted runs, at a cost that depends little on their number
-// or their times. Decision 0005 compares the queue with std::priority_queue.
+// or their times. sim/kernel/README.md says why the queue is no heap.
 //
 // Invariants: no entry is earlier than the one popped last; in_order_ is ascending and run_
 // descending; every entry of the wheel is later than bound_, and no entry of near_ or run_ is.

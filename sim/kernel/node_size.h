@@ -1,4 +1,4 @@
-// The memory of a node, as budget.megabytes counts it; see decision 0020.
+// The memory of a node, as budget.megabytes counts it; see sim/run/README.md.
 #pragma once
 
 #include <cstdint>

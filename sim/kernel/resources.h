@@ -1,5 +1,5 @@
 // The finite resources of a node: CPU, NIC and disk. A resource without a cost
-// schedules no event. sim/decisions/0015-resources.md gives the reasons for this model.
+// schedules no event. sim/kernel/README.md gives the reasons for this model.
 #pragma once
 
 #include <cstdint>

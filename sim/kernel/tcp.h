@@ -1,6 +1,6 @@
 // Models TCP as Linux runs it, without congestion control and flow control. The connections belong
 // to the machines, so they go on while a process is frozen or after it is killed. A segment is one
-// write, whatever it holds. See sim/decisions/0023-one-tcp.md; tests/kernel/linux holds the model
+// write, whatever it holds. See sim/kernel/README.md; tests/kernel/linux holds the model
 // to Linux.
 //
 // The model knows at once what becomes of a packet. So it sets a timer only after a loss, and

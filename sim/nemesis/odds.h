@@ -7,7 +7,7 @@
 // Most of the numbers are choices and not measured optima: harsher faults reach rarer states, but
 // leave the system less time for the work that would expose a bug. Any change to a number, or to
 // the order of an array or of the draws, gives the seeds other faults. Judge such a change by the
-// mutants that it finds, as sim/decisions/0008-what-the-profile-draws.md does.
+// mutants that it finds, as sim/nemesis/README.md describes.
 #pragma once
 
 #include <cstdint>

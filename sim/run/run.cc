@@ -289,7 +289,7 @@ class Runner final : public RunExtension {
   }
 
   // Estimates the run's memory from counts, so that a run stops at the same event on every machine
-  // (decision 0020). tests/scripts/growth_test.py compares the sum with the resident memory.
+  // (see README.md). tests/scripts/growth_test.py compares the sum with the resident memory.
   std::uint64_t bytes_held(std::uint64_t events) {
     if (events >= next_memory_estimate_event_) {
       constexpr std::uint64_t bytes_per_fault = 2000;

@@ -1,5 +1,5 @@
 // The story of a violation: the broken property, the events that conflict, and all that happened
-// before. It infers nothing (decision 0037). A reader who knows the algorithm should be able to
+// before. It infers nothing (../README.md). A reader who knows the algorithm should be able to
 // find the bug from the story alone.
 #pragma once
 

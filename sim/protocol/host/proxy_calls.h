@@ -1,6 +1,6 @@
 // Lets any algorithm stand behind a proxy. A proxy keeps a request's id, so that servers recognise
 // retries, and a server replies to that id. This table holds the calls on which proxies wait, and
-// turns such a reply into answers to them. See sim/decisions/0014-one-request-path.md.
+// turns such a reply into answers to them. See sim/protocol/README.md.
 #pragma once
 
 #include <cstdint>

@@ -7,7 +7,7 @@
 //      If the quorum was only a guess, it first heals all nodes and waits again.
 //   4. Otherwise it waits for the background duties of the nodes (duties.h).
 //
-// Decision 0027 says why the check watches the scenario's own clients, and sends no probe.
+// sim/run/README.md says why the check watches the scenario's own clients, and sends no probe.
 #include <algorithm>
 
 #include "sim/base/text.h"

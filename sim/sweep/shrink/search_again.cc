@@ -2,7 +2,7 @@
 //
 // Delta debugging assumes that a failure survives the removal of an irrelevant item. But an early
 // edit changes all later events, so a rare failure mostly vanishes, however small the edit is. A
-// large edit then has about the same chance as a small one, and gains far more. See decision 0037.
+// large edit then has about the same chance as a small one, and gains far more. See ../README.md.
 #include <algorithm>
 
 #include "sim/base/cancellation.h"

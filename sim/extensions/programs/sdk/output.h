@@ -1,5 +1,5 @@
 // Collects the messages that a program writes in the format of Antithesis's SDKs. They never touch
-// the simulated disk, so a power loss cannot remove them. See decision 0035.
+// the simulated disk, so a power loss cannot remove them. See ../README.md.
 #pragma once
 
 #include <map>

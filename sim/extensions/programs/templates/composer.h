@@ -1,4 +1,4 @@
-// Decides when each command of a test template starts, and when faults may act. Decision 0036 has
+// Decides when each command of a test template starts, and when faults may act. ../README.md has
 // the reasons. A run passes through these stages:
 //
 //   setup     lasts until the message antithesis_setup comes, or else until all servers are ready
