@@ -321,7 +321,7 @@ def curves(night, job):
 def paper(night, job):
     """published numbers, with the trials of the papers"""
     job.run("scripts/reports/paper", "--full", "--ballast", night.ballast,
-            "--out", night.out / "paper.md")
+            "--out", night.out / "paper.csv")
 
 
 @step(46 * MINUTE, programs=("test_algorithms_balancing_oracles",))

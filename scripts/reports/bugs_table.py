@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
-"""Generates results/bugs.md from the output of `ballast bugs run --json`.
+"""Prints a table of mutants as CSV, from the output of `ballast bugs run --json`.
 
   scripts/reports/bugs_table.py all.json [clients.json ...] [shrunk.json] [other.json ...]
-      > results/bugs.md
+      > results/mutants.csv
 
 The first file is a run with all checks. Further files may be runs with only the client checks, or
 with --shrink. Any other file that repeats earlier mutants compares profiles, the default one
-first; a file with new mutants adds them to the table.
+first; a file with new mutants adds them to the table. The totals go to standard error.
 """
+import csv
 import json
 import sys
 
@@ -18,10 +19,8 @@ def load(path):
 
 
 def events(bug):
-    """The median, or the number of kills if most trials found nothing."""
-    if 2 * bug["killed"] <= bug["trials"]:
-        return f"({bug['killed']}/{bug['trials']})"
-    return f"{bug['median_events']:,}"
+    """The median, or nothing unless most trials found the mutant."""
+    return bug["median_events"] if bug and 2 * bug["killed"] > bug["trials"] else ""
 
 
 def command(run):
@@ -77,49 +76,31 @@ def main():
             if not more:
                 ablations.append(run)
     seen = {bug["id"]: bug for run in clients for bug in run["bugs"]}
-    print("# How soon sweeps find each mutant\n")
-    print(f"""Made by {everything['version']} with `scripts/reports/bugs_table.py`.
-Each trial sweeps fresh
-seeds under the default profile until it finds a violation or spends its budget of events. No fault
-is tailored to the mutant. "Events" is the median; (k/n) means that only k of n trials found the
-mutant. "Again" says whether every failing seed failed identically when it was repeated.
-`ballast bugs list` gives the sources, and `ballast bugs show ID` the scenarios.
-""")
+    print(everything["version"], file=sys.stderr)
     for run in runs:
-        print(f"- `{command(run)}`: {totals(run)}")
+        print(f"{command(run)}: {totals(run)}", file=sys.stderr)
     table = []
     for bug in rows:
         firsts = sorted(bug["first_properties"].items(), key=lambda item: (-item[1], item[0]))
-        by = ", ".join(name for name, _ in firsts[:2]) or "-"
+        by = ", ".join(name for name, _ in firsts[:2])
         by = "equivalent: nothing to see" if bug["equivalent"] and not firsts else by
-        row = {"mutant": f"`{bug['id']}`", "class": bug["class"],
-               "killed": f"{bug['killed']}/{bug['trials']}", "events": events(bug),
-               "p95": f"{bug['p95_events']:,}", "first seen by": by,
-               "again": "-" if bug["killed"] == 0 else "yes" if bug["replayed"] else "NO"}
+        row = {"mutant": bug["id"], "class": bug["class"], "killed": bug["killed"],
+               "trials": bug["trials"], "median events": events(bug),
+               "p95 events": bug["p95_events"], "first seen by": by,
+               "replayed": "" if bug["killed"] == 0 else "yes" if bug["replayed"] else "NO"}
         if shorter:
             short = shorter.get(bug["id"])
-            row["shrunk to"] = f"{short['shrunk_items']} of {short['items']}" if short else "-"
+            row["shrunk to"] = f"{short['shrunk_items']} of {short['items']}" if short else ""
         if clients:
-            other = seen.get(bug["id"])
-            row["clients' checks"] = events(other) if other else "-"
+            row["median with clients' checks"] = events(seen.get(bug["id"]))
+        for run in ablations:
+            other = next((each for each in run["bugs"] if each["id"] == bug["id"]), None)
+            row[f"median with {run['profile']}"] = events(other)
         table.append(row)
     if table:
-        print("\n| " + " | ".join(table[0]) + " |")
-        print("|" + "---|" * len(table[0]))
-    for row in table:
-        print("| " + " | ".join(row.values()) + " |")
-    if ablations:
-        print("\n## The contribution of each part of the profile\n")
-        print("Medians with all checks, without one part in each column after the first.\n")
-        names = [run["profile"] for run in ablations]
-        print("| mutant | " + " | ".join(names) + " |")
-        print("|---|" + "---|" * len(names))
-        for bug in rows:
-            others = [{b["id"]: b for b in run["bugs"]}.get(bug["id"]) for run in ablations]
-            if bug["equivalent"] or not any(others):
-                continue
-            cells = [events(other) if other else "-" for other in others]
-            print(f"| `{bug['id']}` | " + " | ".join(cells) + " |")
+        writer = csv.DictWriter(sys.stdout, table[0], lineterminator="\n")
+        writer.writeheader()
+        writer.writerows(table)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 """scripts/reports/paper: the published numbers come out, but not in another world."""
-import re
+import csv
 import shutil
 import sys
 import unittest
@@ -127,12 +127,13 @@ class CommandLine(unittest.TestCase):
         done = paper("delays", scenarios=self.folder)
         self.assertEqual(done.returncode, 70, done.stdout + done.stderr)
 
-    def test_the_page_names_the_command_of_each_number(self):
-        out = self.folder / "page.md"
+    def test_the_table_names_the_command_of_each_number(self):
+        out = self.folder / "paper.csv"
         done = paper("delays", "--out", str(out))
-        page = out.read_text(encoding="utf-8")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        rows = re.findall(r"(?m)^\| Raft, .* \| exact \| agrees \| (\d+) \|$", page)
+        lines = out.read_text(encoding="utf-8").splitlines()
+        rows = [row for row in csv.DictReader(lines) if row["quantity"].startswith("Raft, ")]
         self.assertTrue(rows)
-        for number in rows:
-            self.assertRegex(page, rf"(?m)^{number}  ballast run scenarios/paper/delays_raft.json")
+        for row in rows:
+            self.assertEqual((row["tolerance"], row["verdict"]), ("exact", "agrees"))
+            self.assertRegex(row["command"], "^ballast run scenarios/paper/delays_raft.json")

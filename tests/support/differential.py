@@ -3,11 +3,15 @@
 A case has a `name` and the names of its `figures`, and says with `agrees(name, real, model)` and
 `show(name, value)` how to compare and print one of them. Figures are dictionaries by those names.
 """
+import csv
+import io
 import json
 import os
 import random
 
 import pytest
+
+from simulator import ROOT
 
 
 class Chance:
@@ -46,12 +50,23 @@ def misses(case, real, model):
     return {name for name in case.figures if not case.agrees(name, real[name], model[name])}
 
 
+def csv_line(*cells):
+    text = io.StringIO()
+    csv.writer(text, lineterminator="").writerow(cells)
+    return text.getvalue()
+
+
+def published(name):
+    """Returns the lines of the table results/NAME.csv."""
+    return (ROOT / f"results/{name}.csv").read_text("utf-8").splitlines()
+
+
 def row(case, real, model, remark=""):
-    """Returns the case's line of results/products.md. The remark follows the model's figures."""
+    """Returns the case's line of a CSV table. The remark follows the model's figures."""
     cells = [", ".join(f"{name} {case.show(name, side[name])}" for name in case.figures)
              for side in (real, model)]
     missed = ", ".join(sorted(misses(case, real, model)))
-    return f"| {case.name} | {cells[0]} | {cells[1]}{remark} | {missed} |"
+    return csv_line(case.name, cells[0], cells[1] + remark, missed)
 
 
 class Record:

@@ -70,23 +70,17 @@ def figure_16(ballast, full):
     ours = "the same" if by_mean[0] == by_mean[1] else ", ".join(
         f"{low}-{high}" for low, high in by_mean[1])
     group.fact("order of the curves by mean", "as given", ours, by_mean[0] == by_mean[1], source)
-    group.details = quantile_table(samples)
+    add_quantiles(group, samples)
     group.samples = samples
     return group
 
 
-def quantile_table(samples):
-    """A table of the paper's quantiles and ours, for plotting."""
+def add_quantiles(group, samples):
     heads = ["min", *(f"p{share * 100:g}" for share in SHARES), "max", "mean"]
-    text = "| timeouts, ms | |" + "".join(f" {head} |" for head in heads) + "\n|---|---|"
-    text += "---:|" * len(heads) + "\n"
     for each, sample in samples.items():
         low, quantiles, high, average = FIGURE_16[each]
         ours = [sample[0], *(quantile(sample, share) for share in SHARES), sample[-1], mean(sample)]
-        for who, values in (("paper", (low, *quantiles, high, average)), ("ours", ours)):
-            name = f"{each[0]}-{each[1]}" if who == "paper" else ""
-            text += f"| {name} | {who} |" + "".join(f" {value:.0f} |" for value in values) + "\n"
-    return text
+        group.distribution(f"{each[0]}-{each[1]}", heads, (low, *quantiles, high, average), ours)
 
 
 # --- AvailSim -------------------------------------------------------------------------------------
@@ -110,8 +104,7 @@ def availsim(ballast, full):
                   f"messages of 30 to 40 ms, all servers start at once. {elections:,} elections "
                   "per row, each until a lasting leader is elected. KS is the largest distance "
                   "between the distribution functions at the published quantiles.")
-    heads = "".join(f" p{share * 100:g} |" for share in AVAILSIM_SHARES)
-    group.details = f"| | |{heads} mean |\n|---|---|" + "---:|" * 7 + "\n"
+    heads = [*(f"p{share * 100:g}" for share in AVAILSIM_SHARES), "mean"]
     for file, name, quantiles, average, limit in AVAILSIM:
         # Scenarios with different logs spend the first 10 ms creating them.
         start = 10 if "differ" in file else 0
@@ -123,9 +116,7 @@ def availsim(ballast, full):
         group.within(f"{name}: median", quantiles[1], quantile(sample, 0.5), 0.05, source)
         group.within(f"{name}: mean", average, mean(sample), 0.05, source)
         ours = [*(quantile(sample, share) for share in AVAILSIM_SHARES), mean(sample)]
-        for who, values in (("AvailSim", (*quantiles, average)), ("ours", ours)):
-            group.details += (f"| {name if who != 'ours' else ''} | {who} |" +
-                              "".join(f" {value:.0f} |" for value in values) + "\n")
+        group.distribution(name, heads, (*quantiles, average), ours)
     return group
 
 

@@ -1,4 +1,6 @@
 """The table of published numbers: what a paper says, what Ballast says, and whether they agree."""
+import csv
+import textwrap
 from dataclasses import dataclass, field
 
 
@@ -21,9 +23,9 @@ class Group:
     """The rows for one part of a paper."""
     name: str
     title: str
-    about: str  # the reference and the set-up, for the page
+    about: str  # the reference and the set-up
     rows: list = field(default_factory=list)
-    details: str = ""  # Markdown behind the table
+    quantiles: list = field(default_factory=list)  # (case, statistic, paper, ours)
 
     def exact(self, what, paper, ours, source):
         self.rows.append(Row(what, number(paper), number(ours), "exact", paper == ours, source))
@@ -40,6 +42,11 @@ class Group:
 
     def fact(self, what, paper, ours, good, source):
         self.rows.append(Row(what, paper, ours, "exact", good, source))
+
+    def distribution(self, case, statistics, paper, ours):
+        """Adds quantiles for plotting, which no tolerance judges."""
+        self.quantiles += [(case, name, f"{theirs:.0f}", f"{value:.0f}")
+                           for name, theirs, value in zip(statistics, paper, ours, strict=True)]
 
     @property
     def good(self):
@@ -60,30 +67,23 @@ def aligned(group):
     lines = [("", "paper", "ours", "tolerance", "")]
     lines += [(row.what, row.paper, row.ours, row.tolerance, row.verdict) for row in group.rows]
     widths = [max(len(line[i]) for line in lines) for i in range(5)]
-    text = f"{group.title}\n"
+    text = f"{group.title}\n{textwrap.fill(group.about, 100)}\n"
     for line in lines:
         cells = [line[0].ljust(widths[0]), *(line[i].rjust(widths[i]) for i in (1, 2, 3)), line[4]]
         text += "  " + "  ".join(cells).rstrip() + "\n"
     return text
 
 
-def page(groups, version, command="scripts/reports/paper --full"):
-    """results/paper.md."""
-    text = (f"# Published numbers\n\nMade by `{command}` with {version}. Times are in "
-            "milliseconds unless a row says otherwise. Each number of ours comes from the "
-            "command in its row; `scripts/reports/paper` reads it from `runs.csv`, "
-            "`history.jsonl` or "
-            "`trace.jsonl`.\n")
-    for group in groups:
-        text += f"\n## {group.title}\n\n{group.about}\n\n"
-        sources = list(dict.fromkeys(row.source for row in group.rows))
-        text += "| | paper | ours | tolerance | | from |\n|---|---:|---:|---:|---|---:|\n"
-        for row in group.rows:
-            text += (f"| {row.what} | {row.paper} | {row.ours} | {row.tolerance} | {row.verdict} | "
-                     f"{sources.index(row.source) + 1} |\n")
-        if group.details:
-            text += "\n" + group.details
-        text += "\n```\n"
-        text += "".join(f"{i + 1}  {source}\n" for i, source in enumerate(sources))
-        text += "```\n"
-    return text
+def write_csv(path, rows):
+    with path.open("w", encoding="utf-8", newline="") as file:
+        csv.writer(file, lineterminator="\n").writerows(rows)
+
+
+def write(groups, path):
+    """Writes the rows to NAME.csv, and any quantiles to NAME-quantiles.csv."""
+    write_csv(path, [("group", "quantity", "paper", "ours", "tolerance", "verdict", "command"),
+                     *((group.name, row.what, row.paper, row.ours, row.tolerance, row.verdict,
+                        row.source) for group in groups for row in group.rows)])
+    if quantiles := [(group.name, *each) for group in groups for each in group.quantiles]:
+        write_csv(path.with_name(f"{path.stem}-quantiles.csv"),
+                  [("group", "case", "statistic", "paper", "ours"), *quantiles])

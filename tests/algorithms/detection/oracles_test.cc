@@ -1,4 +1,4 @@
-// Compares measured metrics with theory. Each comparison prints a row of results/oracles.md.
+// Compares measured metrics with theory. Prints the rows of results/theory-detection.csv.
 #include <cmath>
 #include <cstdio>
 

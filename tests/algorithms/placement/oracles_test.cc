@@ -1,5 +1,5 @@
 // Compares the planner with the formulas for moved and lost data. Prints the rows of
-// results/oracles.md.
+// results/theory-placement.csv.
 #include <doctest/doctest.h>
 
 #include <algorithm>

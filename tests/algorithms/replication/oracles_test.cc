@@ -1,4 +1,4 @@
-// Compares costs and staleness with theory. Prints the rows of results/oracles.md.
+// Compares costs and staleness with theory. Prints the rows of results/theory-replication.csv.
 #include <cmath>
 #include <cstdio>
 #include <map>

@@ -1,4 +1,4 @@
-"""Builds the adapters of algorithms/external, and checks the findings of results/external.md.
+"""Builds the adapters of algorithms/external, and checks the findings of results/bugs.md.
 
 If ETCD_ADAPTER names an adapter built with etcd 3.6 or later, asynchronous writes are tested too.
 """
@@ -69,7 +69,7 @@ class Rafts(simulator.Case):
         programs = {"libraft 0.15": LIBRAFT, "etcd 3.4": ETCD}
         done = simulator.call("scripts/reports/counterexamples", "--ballast", BALLAST,
                               *map("=".join, programs.items()), cwd=ROOT)
-        page = (ROOT / "results" / "external.md").read_text()
+        page = (ROOT / "results" / "bugs.md").read_text()
         self.assertEqual(columns(done.stdout, programs), columns(page, programs))
 
     def test_atomic_writes_cure_the_torn_writes(self):

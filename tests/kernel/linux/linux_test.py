@@ -12,6 +12,7 @@ import sys
 import pytest
 
 import simulator
+from differential import csv_line, published
 from probes import FAULT_AT, KNOWN_MISSES, PROBES, figures, run_all
 
 pytestmark = [pytest.mark.area, pytest.mark.needs("programs")]
@@ -96,7 +97,7 @@ def test_a_probe_agrees_with_linux_and_with_the_published_table(probe, record, f
     ours = figures(probe, [simulate(probe, 1 + trial, folder) for trial in range(probe.trials)])
     real = record[probe.name]
     missed = ", ".join(name for name in ours if not agrees(name, real[name], ours[name]))
-    row = f"| {probe.name} | {shown(real)} | {shown(ours)} | {missed} |"
+    row = csv_line(probe.name, shown(real), shown(ours), missed)
     print(f"\n{row}", end="")
     assert missed == KNOWN_MISSES.get(probe.name, "")
-    assert row in (simulator.ROOT / "results/products.md").read_text().splitlines()
+    assert row in published("linux-tcp")

@@ -284,7 +284,7 @@ CASES = [
            (4, 4, 2, 1)),
 ]
 
-# The figures in which Ballast is known to differ, by case. results/products.md has the reasons.
+# The figures in which Ballast is known to differ, by case. results/accuracy.md has the reasons.
 KNOWN_MISSES = {
     "haproxy: frozen, timeout check": {"failed", "out", "back"},
 }

@@ -3,8 +3,7 @@ import pytest
 
 from cases import CASES
 from comparison import RECORD, inputs, known, needs_proxies, row, simulated_figures
-from differential import for_each, misses
-from simulator import ROOT
+from differential import for_each, misses, published
 
 pytestmark = pytest.mark.area
 
@@ -16,7 +15,7 @@ def test_the_model_agrees_with_the_record_and_with_the_published_table(case):
     print(f"\n{line}", end="")
     assert real["inputs"] == inputs(case), "the case has changed; real_test.py can record it anew"
     assert misses(case, real, model) == known(case)
-    assert line in (ROOT / "results/products.md").read_text().splitlines()
+    assert line in published("proxies")
 
 
 @pytest.mark.long

@@ -152,7 +152,7 @@ RULES = [
     dataclasses.replace(random_case(134), name="etcd: candidates of an old term get no answer"),
 ]
 PUBLISHED = RULES + [random_case(seed) for seed in range(201, 241)]
-# results/products.md gives the causes.
+# results/accuracy.md gives the causes.
 KNOWN_MISSES = {
     "etcd: a follower answers from its own disk": {"p99"},
     "etcd: a follower catches up on large values": {"outage"},

@@ -118,5 +118,5 @@ def random_case(seed):
 
 
 PUBLISHED = [random_case(seed) for seed in range(301, 331)]
-# results/products.md gives the causes.
+# results/accuracy.md gives the causes.
 KNOWN_MISSES = {}

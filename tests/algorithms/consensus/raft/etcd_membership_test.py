@@ -8,9 +8,8 @@ import pathlib
 
 import pytest
 
-from differential import Record, chosen_cases, for_each, misses, row
+from differential import Record, chosen_cases, for_each, misses, published, row
 from etcd_membership_cases import KNOWN_MISSES, PUBLISHED, random_case
-from simulator import ROOT
 
 pytestmark = [pytest.mark.area]
 
@@ -29,7 +28,7 @@ def test_the_model_agrees_with_the_record_and_with_the_published_table(case):
     print(f"\n{line}", end="")
     assert real["inputs"] == case.inputs(), "the case has changed; record it anew"
     assert misses(case, real, model) == known_misses(case)
-    assert line in (ROOT / "results/products.md").read_text().splitlines()
+    assert line in published("etcd-members")
 
 
 @pytest.mark.nightly

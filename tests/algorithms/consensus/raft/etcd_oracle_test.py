@@ -9,9 +9,8 @@ import pathlib
 
 import pytest
 
-from differential import Record, chosen_cases, for_each, misses, row
+from differential import Record, chosen_cases, for_each, misses, published, row
 from etcd_cases import KNOWN_MISSES, PUBLISHED, RULES, random_case
-from simulator import ROOT
 
 pytestmark = [pytest.mark.area, pytest.mark.heavy]
 
@@ -26,7 +25,7 @@ def test_the_model_agrees_with_the_record_and_with_the_published_table(case):
     print(f"\n{line}", end="")
     assert real["inputs"] == case.inputs(), "the case has changed; record it anew"
     assert misses(case, real, model) == KNOWN_MISSES.get(case.name, set())
-    assert line in (ROOT / "results/products.md").read_text().splitlines()
+    assert line in published("etcd-downtime")
 
 
 @pytest.mark.nightly
