@@ -1,4 +1,4 @@
-// The metrics that targets offer. scenarios/guide/explanation/monitoring.md explains them.
+// The metrics that targets offer. scenarios/guide/explanation/platform.md explains them.
 #pragma once
 
 #include "algorithms/monitoring/config.h"

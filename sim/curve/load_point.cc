@@ -89,6 +89,7 @@ class LoadWindow final : public Recorder {
   std::optional<Time> to;
   std::uint64_t invoked = 0;  // since the warm-up or the window began
   std::uint64_t priming_events = 0;
+  Time primed_at;
   bool has_given_up = false;
   bool misses_faults = false;  // See max_cycle_requests.
   // Each server has used this much within the window, and before it.
@@ -174,6 +175,7 @@ class LoadWindow final : public Recorder {
     if (std::exchange(priming_steps_, steps) == steps) return false;
     priming_requests_ += begun();
     priming_events = world_->last_event().value;
+    primed_at = now;
     open_sums_ = {0};
     invoked = 0;
     start_ = now;
@@ -406,6 +408,14 @@ RunRow measure_load(const Scenario& scenario, OfferedLoad load, const LoadPlan& 
   demands.checks = plan.checks;
   demands.follows_open_requests = false;
   RunOutcome outcome = run(s, demands, {.recorder = &recorder, .stop = &recorder.stop});
+  // The metrics of the service cover the warm-up, but must not cover the free filling of the
+  // caches.
+  if (s.measured_from() == Time{} && recorder.primed_at > Time{} &&
+      !std::ranges::all_of(s.asked_metrics, &Metric::is_pooled)) {
+    Scenario later = scenario;
+    later.workload->measure_from = recorder.primed_at - Time{};
+    return measure_load(later, load, plan, metrics, place);
+  }
   outcome.claims.clear();
   if (!outcome.violations.empty() || !recorder.to || *recorder.to == recorder.window->from()) {
     outcome.metrics = {};

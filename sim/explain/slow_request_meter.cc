@@ -157,12 +157,29 @@ class SlowRequestMeter::Walk {
       back_to(std::max(first.there.sent, since), TimeSpent::retrying, node);
       step = first.there.sent_in;
     }
+    // The request has gone on after an optional call, which it had waited for in vain.
+    if (const Attempt* failed =
+            request != nullptr ? last_failed_call(*request, node, since) : nullptr) {
+      const Attempt& first = first_attempt_like(*failed, since);
+      back_to(std::max(first.there.sent, since), TimeSpent::retrying, node);
+      return explain_stay(node, request, since, first.there.sent_in, queued);
+    }
     // The node has told how long the request waited, but not when. The sums are the same.
     back_to(saturating_add(since, queued), TimeSpent::working, node);
     back_to(since, TimeSpent::waiting, node);
   }
 
  private:
+  const Attempt* last_failed_call(const RequestId& request, NodeId node, Time since) const {
+    const Attempt* last = nullptr;
+    for (const Attempt& each : trace_.attempts) {
+      if (each.sender == node && each.parent == request && each.request != request &&
+          !each.succeeded_in && since <= each.there.sent && each.there.sent < now_)
+        last = &each;
+    }
+    return last;
+  }
+
   void back_to(Time time, TimeSpent spent, NodeId node) {
     if (time >= now_) return;
     const bool is_at_node = spent == TimeSpent::working || spent == TimeSpent::waiting;

@@ -10,11 +10,13 @@
 namespace ballast {
 namespace {
 
-// Unless the file says otherwise, the workload begins when the real servers are ready.
+// Unless the file says otherwise, the workload begins when the real servers are ready. A slow
+// start does not use up the default duration of a template.
 bool await_servers(const Value& file, Scenario& s, Reader& r) {
   const std::optional<Duration> ready = programs().await_servers(s, r);
   if (!ready || !s.workload || s.workload->script || s.workload->start) return ready.has_value();
   s.workload->start = *ready;
+  if (s.has_template() && s.open_keys.duration && *ready * 2 > s.duration) s.duration += *ready;
   return *ready < s.duration ||
          r.error(ErrorCode::conflict, file.at,
                  formatted("the servers are ready only after {}; raise the duration", *ready));

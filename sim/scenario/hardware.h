@@ -1,5 +1,5 @@
 // Presets of hardware: set-ups whose costs were fitted to published measurements. Each is a file in
-// hardware/, and results/capacity.md has its errors.
+// hardware/, and results/accuracy.md has its errors.
 #pragma once
 
 #include <string>

@@ -374,7 +374,7 @@ void note_transport(const Scenario& s, const Notes& notes) {
 
 // The kernel gives two peers one connection in each direction, and a node one queue of events. Most
 // faults do not show that, but under these two a replicated product has been measured to differ
-// from its model; see results/products.md.
+// from its model; see results/accuracy.md.
 void note_limits_of_product_models(const Scenario& s, const Notes& notes) {
   for (const NodeGroup& group : s.groups) {
     const Traits traits = group.traits();

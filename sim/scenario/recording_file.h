@@ -1,4 +1,4 @@
-// Reads the requests of a table or an access log; scenarios/guide/reference/scenario-rules.md
+// Reads the requests of a table or an access log; scenarios/guide/explanation/scenarios.md
 // has the rules.
 #pragma once
 

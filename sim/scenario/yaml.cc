@@ -44,9 +44,9 @@ class YamlTree final : public YAML::EventHandler {
     begin({}, mark, anchor);
     end();
   }
-  void OnScalar(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
+  void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& text) override {
-    begin({Value::Kind::string, false, utf8(text)}, mark, anchor);
+    begin({Value::Kind::string, tag == "?", utf8(text)}, mark, anchor);
     end();
   }
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {

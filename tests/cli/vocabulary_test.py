@@ -15,7 +15,7 @@ def test_the_vocabulary_grows_only_on_purpose():
     """Everybody must read past each new word. Before you raise a number, see whether users can say
     the same with what they have, or whether another word can go."""
     assert json.loads(simulator.call(simulator.ROOT / "scripts/vocabulary").stdout) == {
-        "commands": 26, "options": 100, "keys": 377, "checks": 105}
+        "commands": 26, "options": 102, "keys": 383, "checks": 105}
 
 
 def longest_list(text):
@@ -77,8 +77,9 @@ def test_each_of_the_sixty_keys_is_valid_where_its_table_puts_it():
         words = [f"--set={each % row if '%s' in each else each}" for each in changes]
         return simulator.ballast("validate", "s.json", *words, code=(0, 65)).returncode == 0
 
-    page = (simulator.ROOT / "scenarios/guide/reference/sixty-keys.md").read_text()
-    rows = [(row, own) for table, own in zip(page.split("\n## ")[1:], ways)
+    page = (simulator.ROOT / "scenarios/guide/explanation/scenarios.md").read_text()
+    tables = page.split("\n## The sixty keys")[1].split("\n### ")[1:]
+    rows = [(row, own) for table, own in zip(tables, ways)
             for row in re.findall(r"^\| `([\w.]+)` \| `(.*?)` \|", table, re.M)]
     assert len(rows) == 60
     assert [row for row, own in rows if not any(is_valid(row, *way) for way in own)] == []

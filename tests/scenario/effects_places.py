@@ -164,7 +164,7 @@ def of_faults(entry, values_of):
             yield Place(f"{kind} over {transport}", scenarios(kind, "at", transport), ("faults",),
                         (f"faults.{kind}",))
         # One option may override another, as `records` does `share`. A version needs a real server,
-        # and whether a command acts is up to the algorithm; see known-limits.md.
+        # and whether a command acts is up to the algorithm.
         skipped = *entry.fields[kind].required, "version", "command"
         for name, option in entry.fields[kind].fields.items():
             if option.kind == "nodes" or name in skipped:

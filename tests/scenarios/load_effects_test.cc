@@ -1,4 +1,4 @@
-// Tests each effect that scenarios/guide/explanation/load-effects.md describes.
+// Tests each effect that scenarios/guide/explanation/balancing.md describes.
 #include <cstdint>
 #include <map>
 #include <numeric>

@@ -18,7 +18,7 @@
 
 namespace ballast::replication {
 
-// scenarios/guide/explanation/replication.md compares the schemes.
+// scenarios/guide/explanation/platform.md compares the schemes.
 BALLAST_ENUM(Scheme, asynchronous, semi_synchronous, synchronous, chain, craq, in_sync_replicas);
 
 // Kafka's acks=all and acks=1.

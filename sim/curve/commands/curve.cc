@@ -15,6 +15,7 @@
 #include "sim/curve/commands/variants.h"
 #include "sim/scenario/hardware.h"
 #include "sim/scenario/notes.h"
+#include "sim/scenario/tiers.h"
 
 namespace ballast {
 namespace {
@@ -219,6 +220,9 @@ std::vector<std::string> choose_metrics(const Arguments& arguments, Curves& curv
   if (!std::ranges::all_of(curves.variants,
                            [](const Scenario& each) { return each.faults.empty(); }))
     add_metrics(plan.shown, std::array{failed_metric.metric()});
+  // A capacity counts degraded answers as successes.
+  if (std::ranges::all_of(curves.variants, has_optional_calls))
+    add_metrics(plan.shown, parse_metrics("degraded", curves.variants));
   if (!arguments.has("--metrics")) {
     panels = plan.shown;
     add_metrics(panels, std::array{throughput_metric.metric()});

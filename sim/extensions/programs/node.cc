@@ -418,7 +418,7 @@ class ProgramNode final : public Process, public ProgramView {
       return !std::ranges::all_of(settings_.site->nodes_of(group),
                                   [&](NodeId node) { return ready.contains(node); });
     });
-    is_idle_ = must_wait || (server()->runs_once && ready.contains(context.self));
+    is_idle_ = must_wait || is_done_;
     if (!must_wait) return is_idle_;
     state_ = R"({"starting":true})";
     context.effects->timers.push_back(

@@ -180,7 +180,7 @@ UPSTREAM = "upstream app {{ {} server 10.0.0.1; }} server {{ {} }}"
      ["include modules/a.conf"]),
     (json.dumps(with_cluster(type="ORIGINAL_DST")), ["clusters.type"]),
     (json.dumps(envoy(limit(), more_filters=[{"name": "envoy.filters.http.cors"}])), [])],
-    ids=range(11))
+    ids=range(13))
 def test_whether_a_directive_is_harmless_may_depend_on_others(text, names):
     assert [each["text"] for each in imported(text)[0]] == names
 

@@ -16,7 +16,7 @@
 
 namespace ballast::diagnosis {
 
-// scenarios/guide/explanation/diagnosis.md defines each signal and names its counterpart in
+// scenarios/guide/explanation/platform.md defines each signal and names its counterpart in
 // production.
 BALLAST_ENUM(Signal, down, restarts, campaigns, load, clock_step, flush_time, upstream_time,
              upstream_errors, transit_time, lost, duplicated, rejected, cpu_busy, nic_busy,

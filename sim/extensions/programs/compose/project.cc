@@ -7,6 +7,7 @@
 #include "sim/base/escape.h"
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/compose/rules.h"
+#include "sim/extensions/programs/host/software.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/regex.h"
 #include "sim/scenario/read_file.h"
@@ -48,10 +49,23 @@ std::optional<Words> words_at(const Value& v) try {
   refuse(v, "a closing quote");
 }
 
+std::string without_last_slash(const fs::path& path) {
+  return (path / "").lexically_normal().parent_path();
+}
+
+// Compose reads such a word as a truth value or a number, and then spells it in its own way.
+bool is_respelled(const Value& v) {
+  static const Regex typed(
+      R"(True|TRUE|False|FALSE|[-+]?(0[xob]\w+|\.?\d[\d_]*(\.\d*)?([eE][-+]?\d+)?))");
+  static const Regex usual(R"(0|-?[1-9]\d{0,17}|-?(0|[1-9]\d{0,5})\.\d{0,3}[1-9])");
+  return v.truth && typed.matches(v.text) && !usual.matches(v.text);
+}
+
 class ProjectReader {
  public:
   ProjectReader(const std::string& file, Variables given, Problems& problems)
-      : folder_(fs::absolute(file).lexically_normal().parent_path()),
+      : file_(file),
+        folder_(fs::absolute(file).lexically_normal().parent_path()),
         expander_(std::move(given)),
         problems_(problems) {}
 
@@ -66,6 +80,7 @@ class ProjectReader {
     if (project_.services.empty()) refuse(top_, "a service that starts without a profile");
     for (const Value& each : get(top_, "services").children) link_to_others(each);
     refuse_shared_mounts();
+    refuse_overrides();
     note_unset_variables();
     return std::move(project_);
   }
@@ -101,7 +116,7 @@ class ProjectReader {
   std::string path_of(const std::string& written) const {
     const char* home = std::getenv("HOME");
     const bool is_at_home = written.starts_with("~/") && home != nullptr;
-    return (folder_ / (is_at_home ? home + written.substr(1) : written)).lexically_normal();
+    return without_last_slash(folder_ / (is_at_home ? home + written.substr(1) : written));
   }
 
   void read_service(const Value& v) {
@@ -121,6 +136,9 @@ class ProjectReader {
     service.is_built = v.find("build") != nullptr;
     service.image = v.find("image") ? text_of(get(v, "image")) : project_.name + '-' + v.key;
     if (!v.find("image") && !service.is_built && !v.find("extends")) refuse(v, "an image");
+    if (service.image.contains('@'))
+      remark(get(v, "image").key_at, "image", Fate::approximated,
+             "it is found by its name and tag, and the digest is not compared");
     service.entrypoint = words_at(get(v, "entrypoint"));
     service.command = words_at(get(v, "command"));
     service.user = text_of(get(v, "user"));
@@ -144,12 +162,16 @@ class ProjectReader {
 
   void read_restart(const Value& v, Service& service) {
     service.restarts = !v.is(null) && v.text != "no" && lower(v.text) != "false";
+    service.restarts_after_success = service.restarts && !v.text.starts_with("on-failure");
     if (service.restarts)
       remark(v.key_at, "restart", Fate::approximated,
-             "the server starts again a second after any end, so its crashes violate nothing");
+             "the server starts again a second after a crash, which then violates nothing");
   }
 
-  static void read_health_test(const Value& v, Service& service) {
+  void read_health_test(const Value& v, Service& service) {
+    if (!v.is(null))
+      remark(v.key_at, "healthcheck", Fate::approximated,
+             "it only tells when the server is ready, with Ballast's own pauses and timeout");
     const Value& test = get(v, "test");
     if (is_true(get(v, "disable"))) {
       service.health_test = Words{"NONE"};
@@ -173,6 +195,12 @@ class ProjectReader {
       const std::size_t sign = each.key.empty() ? each.text.find('=') : std::string::npos;
       const std::string name = name_of_item(each).substr(0, sign);
       const bool has_value = each.key.empty() ? sign != std::string::npos : !each.is(null);
+      if (is_respelled(each) && (each.text[0] == 'T' || each.text[0] == 'F')) {
+        service.environment[name] = lower(each.text);
+        continue;
+      }
+      if (is_respelled(each))
+        remark(each.at, name, Fate::ignored, "Compose spells this number otherwise; quote it");
       service.environment[name] =
           has_value ? text_of(each).substr(sign + 1) : expander_.value_of(name);
     }
@@ -206,13 +234,14 @@ class ProjectReader {
       if (mount.source.find_first_of("./~") == 0) mount.kind = Mount::Kind::bind;
     }
     if (!mount.target.starts_with('/')) refuse(v, "an absolute path in the container");
+    mount.target = without_last_slash(mount.target);
     if (mount.kind == Mount::Kind::bind) mount.source = path_of(mount.source);
     return mount;
   }
 
   void read_mounts(const Value& v, Service& service) {
     for (const Value& each : get(v, "volumes").children) {
-      const Mount mount = volume_of(each);
+      Mount mount = volume_of(each);
       const Value& declared = get(get(top_, "volumes"), mount.source);
       if (mount.kind == Mount::Kind::bind && is_of_machine(mount.source)) {
         remark(each.at, mount.source, Fate::ignored, "a node cannot use the machine's own");
@@ -220,14 +249,32 @@ class ProjectReader {
       }
       if (is_true(get(declared, "external")) || declared.find("driver_opts") != nullptr)
         remark(each.at, mount.source, Fate::ignored, "the volume's present data is not copied");
+      if (const Value* name = declared.find("name")) mount.source = text_of(*name);
       service.mounts.push_back(mount);
     }
+    for (const Mount& each : service.mounts) check_place_of_volume(each, service);
     for (const Value& each : items_of(get(v, "tmpfs")))
       service.mounts.push_back({.target = each.text.substr(0, each.text.find(':'))});
     for (const Value& each : get(v, "secrets").children)
       read_file_of("secrets", "/run/secrets", each, service);
     for (const Value& each : get(v, "configs").children)
       read_file_of("configs", "/", each, service);
+  }
+
+  void check_place_of_volume(const Mount& volume, const Service& service) {
+    const auto refuse_place = [&](const std::string& why) {
+      remark(volume.at, volume.target, Fate::ignored, why);
+    };
+    if (volume.kind != Mount::Kind::volume) return;
+    if (!volume.source.empty() &&
+        (lies_in(volume.target, "/run") || lies_in(volume.target, "/var/run")))
+      refuse_place("a node keeps this folder in memory, and a power loss empties it");
+    for (const Mount& other : service.mounts) {
+      if (other.kind == Mount::Kind::bind && lies_in(volume.target, other.target))
+        refuse_place("the mounted folder around it hides what the image has there");
+      if (&other < &volume && !volume.source.empty() && other.source == volume.source)
+        refuse_place("a node cannot have one volume in two places");
+    }
   }
 
   static bool is_of_machine(const std::string& path) {
@@ -240,7 +287,13 @@ class ProjectReader {
     const std::string& name = text_of(use.is(object) ? get(use, "source") : use);
     const std::string target = folder / (use.find("target") ? text_of(get(use, "target")) : name);
     const Value& declared = get(get(top_, kind), name);
+    if (use.find("mode") || use.find("uid") || use.find("gid") || declared.find("content"))
+      remark(use.at, name, Fate::approximated,
+             "the file has the service's user and the usual mode, and a `content` ends with a "
+             "line break");
     if (const Value* file = declared.find("file")) {
+      if (std::error_code ignored; !fs::exists(path_of(text_of(*file)), ignored))
+        remark(file->at, name, Fate::ignored, "its file does not exist");
       service.mounts.push_back({Mount::Kind::bind, path_of(text_of(*file)), target, true, use.at});
     } else if (const Value* content = declared.find("content")) {
       service.mounts.push_back({Mount::Kind::text, text_of(*content), target, true, use.at});
@@ -276,6 +329,17 @@ class ProjectReader {
     }
   }
 
+  // Returns the mount of any service whose source holds that of this one, or else this one.
+  const Mount& outermost_around(const Mount& mount) const {
+    const Mount* outer = &mount;
+    for (const Service& service : project_.services) {
+      for (const Mount& each : service.mounts) {
+        if (each.kind == Mount::Kind::bind && lies_in(outer->source, each.source)) outer = &each;
+      }
+    }
+    return *outer;
+  }
+
   // A volume is shared if one node may write what another reads.
   void refuse_shared_mounts() {
     struct Use {
@@ -288,8 +352,9 @@ class ProjectReader {
     for (const Service& service : project_.services) {
       for (const Mount& mount : service.mounts) {
         if (mount.source.empty() || mount.kind == Mount::Kind::text) continue;
-        Use& use = uses[mount.source];
-        if (use.first == nullptr) use.first = &mount;
+        const Mount& outer = outermost_around(mount);
+        Use& use = uses[outer.source];
+        if (use.first == nullptr) use.first = &outer;
         std::error_code ignored;
         use.is_written |= !mount.is_read_only && !(mount.kind == Mount::Kind::bind &&
                                                    fs::is_regular_file(mount.source, ignored));
@@ -310,6 +375,17 @@ class ProjectReader {
     }
   }
 
+  // Compose merges these files into one of a usual name.
+  void refuse_overrides() {
+    if (file_.stem() != "compose" && file_.stem() != "docker-compose") return;
+    for (const std::string extension : {".override.yaml", ".override.yml"}) {
+      const std::string name = file_.stem().string() + extension;
+      if (std::error_code ignored; fs::exists(folder_ / name, ignored))
+        remark(top_.at, name, Fate::ignored,
+               "other files are not read; `docker compose config` writes one with everything");
+    }
+  }
+
   void note_unset_variables() {
     for (const auto& [name, becomes_empty] : expander_.unset()) {
       if (std::getenv(name.c_str()) != nullptr) {
@@ -324,6 +400,7 @@ class ProjectReader {
     }
   }
 
+  fs::path file_;
   fs::path folder_;
   Expander expander_;
   Problems& problems_;

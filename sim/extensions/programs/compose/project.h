@@ -38,7 +38,8 @@ struct Service {
   std::optional<Words> health_test;  // as in an image: "CMD", "CMD-SHELL" or "NONE" comes first
   bool has_ports = false;
   bool restarts = false;
-  bool runs_once = false;
+  bool restarts_after_success = false;
+  bool runs_once = false;  // Another service waits for its end.
 };
 
 struct Project : Remarks {

@@ -113,7 +113,7 @@ class ScenarioWriter {
 
   std::string write() {
     const Words references = find_images(project_, answers_);
-    w_.begin_object().member("name", project_.name).member("duration", "10s");
+    w_.begin_object().member("name", project_.name);
     w_.key("nodes").begin_object();
     for (std::size_t i = 0; i < references.size(); ++i)
       write_group(project_.services[i], references[i]);
@@ -227,6 +227,7 @@ class ScenarioWriter {
       w_.end_object();
     } else if (!service.has_ports && !is_awaited_at_port(service, defaults)) {
       w_.member("ready", true);
+      if (!service.restarts_after_success) w_.member("runs_once", true);  // It may be a job.
     }
   }
 

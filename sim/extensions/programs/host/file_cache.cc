@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <tuple>
 
 #include "sim/base/errors.h"
 #include "sim/base/escape.h"
@@ -104,7 +105,9 @@ std::vector<FileChange> FileCache::install(const std::vector<InstalledFile>& fil
     const bool is_folder = file.path.ends_with('/');
     const std::uint64_t number = is_folder ? folders[parent_of(file.path)] : add(file.path, false);
     const std::uint32_t mode = file.mode == 0 && file.text.starts_with("#!") ? 0755 : file.mode;
-    attributes_[number] = first_attributes(number, is_folder, mode);
+    FileAttributes& attributes = attributes_[number] = first_attributes(number, is_folder, mode);
+    if (!file.key.empty())
+      std::tie(attributes.user, attributes.group) = std::pair(owner_.user, owner_.group);
     if (is_folder) continue;
     changes.push_back({.file = number, .bytes = file.text});
     if (!file.key.empty()) unopened_[number] = file.key;
@@ -113,7 +116,8 @@ std::vector<FileChange> FileCache::install(const std::vector<InstalledFile>& fil
 }
 
 // The constructor delegates, so that an error still runs the destructor.
-FileCache::FileCache(const MachineSetup& setup, const NodeDisk& disk) : FileCache() {
+FileCache::FileCache(const MachineSetup& setup, const NodeDisk& disk, Owner owner) : FileCache() {
+  owner_ = owner;
   is_ext4_ = setup.file_system == FileSystem::ext4;
   DiskImage installed, changed = disk.durable;
   installed.add(install(setup.files));
@@ -371,9 +375,9 @@ void FileCache::note_name(const std::string& added, const std::string& removed,
     change.is_folder = files_[change.file].is_folder;
     FileAttributes& attributes = attributes_[change.file];
     if (change.file == number_if_new)
-      attributes = {change.file,  (change.is_folder ? S_IFDIR : S_IFREG) | mode,
-                    wall_,        wall_,
-                    owner_.first, owner_.second};
+      attributes = {change.file, (change.is_folder ? S_IFDIR : S_IFREG) | mode,
+                    wall_,       wall_,
+                    owner_.user, owner_.group};
     attributes.changed = wall_;
   }
   for (const std::string& path : {added, removed}) {

@@ -17,13 +17,18 @@
 
 namespace ballast::external {
 
+struct Owner {
+  std::uint32_t user = 0;
+  std::uint32_t group = 0;
+};
+
 // Paths are the program's, and absolute. All members throw ProgramError if the machine's own disk
 // fails, or OutputError if it is full.
 class FileCache {
  public:
   // Fills a new folder with the installed files, the durable changes, and then those that are still
-  // cached.
-  FileCache(const MachineSetup& setup, const NodeDisk& disk);
+  // cached. The files that the scenario names belong to `owner`.
+  FileCache(const MachineSetup& setup, const NodeDisk& disk, Owner owner = {});
   FileCache(const FileCache&) = delete;
   ~FileCache();
 
@@ -46,7 +51,7 @@ class FileCache {
   void set_time(Time now);
   // The same for FileAttributes, and the owner of new files.
   void set_wall_time(std::int64_t nanoseconds) { wall_ = nanoseconds; }
-  void set_owner(std::uint32_t user, std::uint32_t group) { owner_ = {user, group}; }
+  void set_owner(Owner owner) { owner_ = owner; }
   // See control.h. A mode applies if the file is new. Without `bytes`, the file still has them.
   void note_write(std::int64_t inode, std::uint64_t at, std::uint64_t size,
                   std::string_view bytes = {});
@@ -139,7 +144,7 @@ class FileCache {
   std::map<std::string, std::uint64_t> installed_folders_;  // by path
   std::set<std::string> changed_entries_;                   // in any incarnation
   std::int64_t wall_ = 0;
-  std::pair<std::uint32_t, std::uint32_t> owner_;
+  Owner owner_;
   std::map<std::uint64_t, FileAttributes> attributes_;  // The key is the number of the file.
   std::int64_t attribute_edition_ = 0;
   // Maps the inode of a removed file to its number, because the file may still be open.

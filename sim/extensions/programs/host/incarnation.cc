@@ -82,6 +82,12 @@ MachineSetup with_probe(MachineSetup setup, const Launch& launch) {
   return setup;
 }
 
+Owner owner_of_files(const Launch& launch) {
+  const Image* image = Image::of(launch);
+  const Account account = image != nullptr ? image->account(launch.user) : Account{};
+  return {account.user, account.group};
+}
+
 std::vector<std::string> damage_files(FileCache& files, const Value& boot) {
   std::vector<std::string> sentences;
   for (const auto& each : member_as<std::vector<FileDamage>>(get(boot, "machine"), "damage")) {
@@ -94,7 +100,7 @@ std::vector<std::string> damage_files(FileCache& files, const Value& boot) {
 }  // namespace
 
 MachineSetup completed(MachineSetup setup, const Launch& launch) {
-  setup = with_real_copies(with_runner(std::move(setup)), launch.directory);
+  setup = with_real_copies(with_runner(std::move(setup)), launch);
   return with_probe(on_image(std::move(setup), launch), launch);
 }
 
@@ -104,7 +110,7 @@ HostedIncarnation::HostedIncarnation(const Launch& launch, const Value& boot, co
       lead_(lead_of_wall_clock(boot, !launch.server.empty())),
       setup_(completed(member_as<MachineSetup>(get(boot, "machine"), "setup"), launch)),
       real_files_(setup_, launch, report_),
-      files_(setup_, disk),
+      files_(setup_, disk, owner_of_files(launch)),
       damage_(damage_files(files_, boot)),
       sockets_({static_cast<std::uint32_t>(self_)}, setup_.addresses, seed_of(boot)),
       program_(with_command(launch, setup_), seed_of(boot), setup_, files_, real_files_, sockets_),

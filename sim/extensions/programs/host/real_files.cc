@@ -49,11 +49,12 @@ bool may_be_sought(const fs::path& file) {
   return file.extension() != ".json" || head_of(file).find("\"nodes\"") == std::string::npos;
 }
 
-// Reads files and folders of the machine. It follows symbolic links, unless they lie in a folder
-// that becomes the root, and so lead to the node's own files.
+// Reads files and folders of the machine. It follows symbolic links, unless the node has a root of
+// its own, to whose files those within a folder lead.
 struct Copier {
   fs::path directory;
-  bool copies_root = false;
+  fs::path image;  // It may lie in a copied folder, and is left out.
+  bool keeps_links = false;
   std::vector<InstalledFile> copies = {};
   std::size_t bytes = 0;
 
@@ -62,10 +63,6 @@ struct Copier {
       return ProgramError{cannot_start, ": real_files has " + excerpt(name.string()) + ": " + why};
     };
     std::error_code error;
-    if (copies_root && target != "/" && fs::is_symlink(directory / name, error)) {
-      return copies.push_back({guest_path(target), fs::read_symlink(directory / name, error), "",
-                               S_IFLNK | ACCESSPERMS});
-    }
     const fs::file_status status = fs::status(directory / name, error);
     if (error) throw refusal(error.message());
     const auto mode = static_cast<std::uint32_t>(status.permissions() & fs::perms::all);
@@ -86,7 +83,13 @@ struct Copier {
         names.insert(each->path().filename());
       if (error) throw refusal(error.message());
       for (const fs::path& each : names) {
-        if (!holds_results(directory / name / each)) copy(name / each, target / each);
+        const fs::path real = directory / name / each;
+        if (keeps_links && fs::is_symlink(real, error)) {
+          copies.push_back({guest_path(target / each), fs::read_symlink(real, error), name / each,
+                            S_IFLNK | ACCESSPERMS});
+        } else if (!holds_results(real) && !fs::equivalent(real, image, error)) {
+          copy(name / each, target / each);
+        }
       }
     }
   }
@@ -115,10 +118,11 @@ std::string lines_to_add(const std::string& path, bool is_folder) {
 
 }  // namespace
 
-MachineSetup with_real_copies(MachineSetup setup, const std::string& directory) {
-  Copier copier{directory};
+MachineSetup with_real_copies(MachineSetup setup, const Launch& launch) {
+  const std::string image = launch.image.substr(0, launch.image.find('#'));
+  Copier copier{launch.directory, image.empty() ? "" : fs::path(launch.directory) / image};
   for (const RealFile& each : setup.real_files) {
-    copier.copies_root = each.target == "/";
+    copier.keeps_links = !image.empty() || each.target == "/";
     copier.copy(each.source, each.target);
   }
   // Later files replace earlier ones, and those that the scenario spells out come last.
@@ -137,7 +141,8 @@ RealFiles::RealFiles(const MachineSetup& setup, const Launch& launch, ProgramRep
   }
   // A result does not hold the copies of real files, so they count as a part of the program.
   for (const InstalledFile& file : setup.files) {
-    if (file.mode != 0 && !file.key.empty() && !file.path.ends_with('/')) note_execution(file.key);
+    if (file.mode != 0 && !S_ISLNK(file.mode) && !file.key.empty() && !file.path.ends_with('/'))
+      note_execution(file.key);
   }
 }
 

@@ -13,9 +13,9 @@
 
 namespace ballast::external {
 
-// Returns the setup with copies of its `real_files` among its `files`. `directory` is the real
-// folder of the server. Throws ProgramError if one cannot be read, or they do not fit on the disk.
-MachineSetup with_real_copies(MachineSetup setup, const std::string& directory);
+// Returns the setup with copies of its `real_files` among its `files`. Throws ProgramError if one
+// cannot be read, or they do not fit on the disk.
+MachineSetup with_real_copies(MachineSetup setup, const Launch& launch);
 
 // Serves one incarnation. A `path` is absolute, and as the node sees it. A `real` path is the
 // machine's, and may be relative to the server's folder.

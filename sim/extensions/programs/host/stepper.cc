@@ -297,7 +297,7 @@ void Stepper::serve_files(const ControlQuestion& question) {
   const char* const second_path = &paths[path.size() + 1];
   const auto mode = static_cast<std::uint32_t>(question.size & ALLPERMS);
   if (question.wall != 0 && !only_looks(question.what)) files_.set_wall_time(question.wall);
-  files_.set_owner(question.user, question.group);
+  files_.set_owner({question.user, question.group});
   switch (question.what) {
     case control_sync:
       if (files_.sync(question.number, path)) now_.ticket = ++last_ticket_;

@@ -105,7 +105,7 @@ class ServerChannel final : public Channel {
     add_placeholder_values(launch, get(event, "options"));
     incarnation_.emplace(launch, event, disk);
     seen_ = {};
-    seen_.is_ready = spec_.ready.is_at_once && !spec_.runs_once;
+    seen_.is_ready = spec_.ready.is_at_once;
     if (seen_.is_ready) incarnation_->note_ready();  // Being ready then says nothing about a gap.
     commands_ = {};
     seen_.is_restart = !disk.durable.empty();

@@ -274,7 +274,7 @@ struct ServerSpec {
           "For a server: the groups whose nodes must all have been ready before it first starts."),
       field("runs_once", &ServerSpec::runs_once,
             "For a server: whether it is meant to end with exit code 0, as a migration is. It is "
-            "ready only then, and is not started again."),
+            "not started again, and is ready only then, unless `ready` is true."),
       field("roles", &ServerSpec::roles,
             "For a server: the pattern of the log line with which it takes each role. A group "
             "named term gives the term."),

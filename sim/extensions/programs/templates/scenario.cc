@@ -21,7 +21,7 @@ namespace fs = std::filesystem;
 std::map<std::string, bool> files_in(const std::string& folder, const NodeGroup& group) {
   std::map<std::string, bool> files;
   const ServerSpec* spec = server_in(group.config);
-  if (spec == nullptr || spec->runs_once) return files;
+  if (spec == nullptr || (spec->runs_once && !spec->ready.is_at_once)) return files;
   const auto add = [&](const fs::path& on_node, bool is_executable) {
     if (on_node.has_filename() && (on_node.parent_path() / "").string() == folder)
       files[on_node.filename()] = is_executable;

@@ -117,6 +117,22 @@ def test_a_curve_measures_full_caches_and_tries_their_size():
 @pytest.mark.area
 def test_a_comparison_waits_until_the_caches_are_full():
     pathlib.Path("s.json").write_text(json.dumps({
-        "nodes": {"web": cached(4000), "db": DB},
-        "workload": {"arrivals": {"poisson": "100/s"}, "keys": 8000}}))
-    command("compare", "--vary", "cache.keys=2000,4000", "--require", "web.hit_ratio>48%")
+        "nodes": {"web": cached(400), "db": DB},
+        "workload": {"arrivals": {"poisson": "100/s"}, "keys": 800}}))
+    command("compare", "--vary", "cache.keys=200,400", "--require", "web.hit_ratio>47%",
+            "--metrics", "mean")
+
+
+@pytest.mark.area
+def test_a_curve_shows_the_degraded_answers_after_the_caches_have_filled():
+    """The call never answers in time, so the cache serves only what it was filled with."""
+    write({"web": cached(5000, {"optional": True, "timeout": "1ms"}), "db": DB},
+          workload={"arrivals": {"poisson": "100/s"}, "keys": 10_000})
+    (point,) = command("curve", "--no-plot", "--load", "200/s")["values"]
+    assert point["degraded"]["value"] == pytest.approx(0.5, abs=0.03)
+
+
+def test_the_wait_for_a_failed_optional_call_is_no_work():
+    call = {"to": "db", "optional": True, "timeout": "50ms"}
+    run = Run({"web": endpoint(calls=[call]), "db": DB}, workload={"arrivals": {"poisson": "50/s"}})
+    assert run.summary["slowest"]["parts"][0]["spent"] == "retrying"

@@ -54,13 +54,34 @@ def test_the_services_of_a_file_run_with_the_template_of_their_image(allow_progr
     ({"volumes": ["data:/data"], "scale": 2}, "data"), ({"network_mode": "host"}, "network_mode"),
     ({"volumes": ["/var/run/docker.sock:/d"]}, "/var/run/docker.sock"), ({"novel": 1}, "novel"),
     ({"deploy": {"mode": "global"}}, "deploy.mode"), ({"command": "echo ${HOME:-x}"}, "$HOME"),
-    ({"command": "echo {name}"}, "{name}")])
+    ({"command": "echo {name}"}, "{name}"), ({"volumes": ["./a:/a", "/a/b"]}, "/a/b"),
+    ({"volumes": ["data:/run/a"]}, "/run/a"), ({"volumes": ["v:/a", "v:/b"]}, "/b"),
+    ({"environment": {"V": 1e22}}, "V")])
 def test_what_a_scenario_lacks_is_refused_until_it_is_accepted(keys, name):
     save("images.tar", {"app:1": ([TEMPLATE], DEFAULTS)})
     write({"a": {"image": "app:1", **keys}})
     assert [error["suggestion"] for error in imported(code=2)["errors"]] == [name]
     assert not os.path.exists("scenario.json")
     assert imported("--accept", name)["nodes"]["a"]["image"] == "images.tar#app:1"
+
+
+def test_shared_folders_and_overrides_are_refused_by_name():
+    write({"a": {"image": "a", "volumes": ["./data/:/a", "one:/b"]},
+           "b": {"image": "a", "volumes": ["./data/sub:/a", "two:/b"]}},
+          volumes={"one": {"name": "same"}, "two": {"name": "same"}})
+    pathlib.Path("compose.override.yml").touch()
+    assert {error["suggestion"] for error in imported(code=2)["errors"]} == {
+        "data", "same", "compose.override.yml"}
+
+
+def test_a_job_may_end_and_a_start_may_be_slow(allow_programs):
+    save("images.tar", {"app:1": ([base_layer(), TEMPLATE], {})})
+    write({"job": {"image": "app:1", "command": "sh -c 'echo job'", "restart": "on-failure"},
+           "slow": {"image": "app:1", "command": "sh -c 'sleep 12; : >/up; sleep 999'",
+                    "healthcheck": {"test": ["CMD", "ls", "/up"]}}})
+    imported()
+    simulator.ballast("run", "scenario.json", "--out", "out")
+    assert log() == ["job"]
 
 
 def test_it_asks_for_missing_images_and_for_a_test():

@@ -73,6 +73,18 @@ def test_no_entry_writes_outside_the_cache_and_no_link_shows_the_machine(folder)
     assert {each.name: each.read_text() for each in outside.iterdir()} == {"secret": "real\n"}
 
 
+def test_a_copied_folder_keeps_its_links_and_belongs_to_the_user(folder):
+    image(User="db")
+    os.environ["XDG_CACHE_HOME"] = str(folder / "results")  # is not copied
+    pathlib.Path("secret").write_text("real\n")
+    os.mkdir("src")
+    os.symlink(folder / "secret", "src/out")
+    os.symlink("/etc/group", "src/in")
+    play({"app": script("exec 2>/dev/null; cat /app/src/*; stat -c %u /app/src; ls /app/*.tar",
+                        real_files={"/app": "."})})
+    assert log() == ["root:x:0:", "db:x:71:", "staff:x:50:", "70"]
+
+
 def test_a_plain_folder_is_shared_and_never_changed(folder, cache):
     os.mkdir("root")
     for each in (BASE, layer({"data": "old\n"})):
@@ -163,7 +175,7 @@ def test_a_result_replays_elsewhere_and_notices_another_image(folder, monkeypatc
         done = simulator.ballast("replay", "out", "--allow-programs", "--json", code=None)
         return json.loads(done.stdout)
 
-    assert replay()["reproduced"] and replay()["same_program"]
+    assert replay()["reproduced"] and "same_program" not in replay()
     image({"data": "1\n", "unread": "2"})
     assert not replay()["same_program"]
 

@@ -46,7 +46,10 @@ void answer_during_dump(struct ControlQuestion question) {
       question.what == control_no_space || question.what > dump_deadline) {
     end_dump();
   }
-  if (question.what > simulator.monotonic) simulator.monotonic = question.what;
+  if (question.what > simulator.monotonic) {
+    simulator.wall += question.what - simulator.monotonic;
+    simulator.monotonic = question.what;
+  }
   simulator.result = question.what <= socket_open ? -EAGAIN : 0;
 }
 
