@@ -12,6 +12,7 @@ ALLOWED = {
     # The start and the timeout of a program, and the search for its executable.
     "extensions_programs": r"getenv|std::locale::.*",
     "extensions_programs_host": r"getenv|std::locale::.*",
+    "extensions_programs_images": r"getenv|std::locale::.*",  # the folder of the cache
     "extensions_programs_maelstrom": r"std::locale::.*",
     "extensions_programs_servers": r"std::locale::.*",
     "ballast_programs_cold": r"getenv|std::locale::.*",  # the user's consent, and paths

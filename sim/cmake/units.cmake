@@ -9,7 +9,7 @@ string(JOIN | ballast_cold_sources
   "^sim/(cli|command|curve|replay|scenario|stored|sweep|trials)/"
   ${ballast_cold_nemesis}
   "^sim/output/(files/|story/|page/page[.]cc$|grid_table[.]cc$|result[.]cc$|assertions[.]cc$)"
-  "^sim/extensions/[a-z]+/(commands|explanations|exports|import)/"
+  "^sim/extensions/[a-z]+/(commands|compose|explanations|exports|import)/"
   "/observability/.*/(anomalies|critical_path|dependencies|formats)[.]cc$"
   "/observability/.*/(incident|overload|ranking|reruns)[.]cc$"
   "/extensions/programs/(groups|last_words|host/interfaces|host/place)[.]cc$"
