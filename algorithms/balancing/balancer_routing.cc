@@ -142,7 +142,7 @@ bool Balancer::compute_exclusions(const PendingRequest& pending, FullEndpoints f
   const bool avoids_full = full == FullEndpoints::excluded;
   excluded_.assign(members_.size(), 0);
   const bool avoids_last = config_.retry_to == RetryTo::redispatch && candidates_.size() > 1 &&
-                           pending.last_attempt_slot != no_attempt;
+                           pending.last_attempt_slot != no_attempt && policy_->can_redispatch();
   const std::size_t regular_members =
       members_.size() - (config_.falls_back_to_backups() ? config_.backups : 0);
   const bool may_repeat = members_.size() == 1 && pending.picks <= pending.extra_retries;

@@ -197,6 +197,8 @@ class Policy {
   virtual PolicyInput input() const { return PolicyInput::anything; }
   // Whether the key alone decides the pick while all endpoints are idle.
   virtual bool hashes() const { return input() == PolicyInput::keys; }
+  // If not, `"retry_to": "redispatch"` picks the same endpoint again for as long as that is up.
+  virtual bool can_redispatch() const { return true; }
 
   // PolicyOf supplies these.
   virtual std::unique_ptr<Policy> clone() const = 0;

@@ -14,8 +14,8 @@ struct Options {
                                               "so only if hash-type names avalanche.")};
 };
 
-// The map is rebuilt whenever an endpoint goes up or down, and then most keys move. An excluded
-// endpoint passes the request on to the next slot, whereas HAProxy's map knows no exclusions.
+// The map is rebuilt whenever an endpoint goes up or down, and then most keys move. HAProxy's map
+// knows no exclusions. Under the other products' rules, the next slot takes such a request.
 struct MapHash final : PolicyOf<MapHash, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "map_hash";
@@ -34,6 +34,8 @@ struct MapHash final : PolicyOf<MapHash, Options> {
   Weighing weighing() const override { return Weighing::configured; }
 
   PolicyInput input() const override { return PolicyInput::keys; }
+
+  bool can_redispatch() const override { return false; }
 
   const Candidate& pick(const Pick& p) override {
     std::size_t at = haproxy_hash(p.key_text, options.function, options.avalanche) % map.size();

@@ -64,6 +64,8 @@ RULES = [
             "503"),
     case_of("haproxy: observe layer4", f"{CHECK} fall 6 observe layer4 error-limit 1; retries 0",
             "kill"),
+    case_of("haproxy: a map of hashes redispatches to the same server",
+            "balance uri; option redispatch", "kill", victims=(1, 2, 3)),
     case_of("haproxy: maxqueue, hash", f"{HASH}; default-server maxconn 1 maxqueue 2", service=0.2),
     case_of("haproxy: maxqueue, leastconn",
             "balance leastconn; default-server maxconn 1 maxqueue 5; timeout queue 1s", "freeze",
