@@ -2,6 +2,8 @@
 // beside its destination, as NAME.tmp-HOST-PID, and then renamed.
 #pragma once
 
+#include <cstddef>
+#include <functional>
 #include <iosfwd>
 #include <string>
 #include <string_view>
@@ -73,5 +75,8 @@ void check_output(const OutputFile& file, const std::vector<std::string>& inputs
 // Writes all files or, on any error, none. Writes directly to pipes and terminals. Creates missing
 // folders.
 void write_files(const std::vector<OutputFile>& files, const std::vector<std::string>& inputs);
+// The same for files that are too large to hold at once: `text_of` makes the text of each in turn.
+void write_files(const std::vector<OutputFile>& files, const std::vector<std::string>& inputs,
+                 const std::function<std::string(std::size_t index)>& text_of);
 
 }  // namespace ballast

@@ -1,6 +1,7 @@
 // `ballast export`: writes a run in the format of another tool. A format is a row of `exporters`.
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <ranges>
 #include <sstream>
 #include <utility>
@@ -21,12 +22,17 @@ namespace ballast {
 namespace {
 
 struct Exported {
-  std::string text;
+  std::function<std::string(std::size_t batch)> text_of;
   std::uint64_t count = 0;
   std::uint64_t left_out = 0;  // because of --limit
   std::vector<Note> notes = {};
-  std::vector<std::string> further_batches = {};  // Each is a file like `text`.
+  std::size_t batches = 1;  // Each is a file.
 };
+
+Exported one_file(std::string text, std::uint64_t count, std::uint64_t left_out = 0) {
+  return {[text = std::move(text)](std::size_t) mutable { return std::move(text); }, count,
+          left_out};
+}
 
 // Jaeger drops spans in silence beyond the 2,000 that its queue holds by default. So many spans
 // also stay far below the 20 MiB that the OpenTelemetry Collector takes at once.
@@ -44,26 +50,28 @@ tracing::TracedRun trace_or_read(Rerun& rerun) {
 template <std::string (&format)(const tracing::SpanExport&)>
 Exported export_spans(Rerun& rerun, const Arguments& arguments) {
   const std::optional<Duration> limit = arguments.duration("--slower-than", {});
-  const tracing::TracedRun traced = trace_or_read(rerun);
-  const std::vector<tracing::Span>& spans = traced.spans;
+  tracing::TracedRun traced = trace_or_read(rerun);
   const std::size_t only = requested_root(arguments, traced);
-  tracing::SpanExport chosen{rerun.given().outline(), spans, {}, {}, rerun.id()};
-  chosen.shifts = arguments.has("--correct-clocks") ? tracing::skew_corrections(spans)
-                                                    : std::vector<Duration>(spans.size());
   // The root decides for its whole trace.
-  for (std::size_t i = 0; i < spans.size(); ++i) {
-    const tracing::Span& root = spans[spans[i].root];
+  std::vector<std::size_t> selected;
+  for (std::size_t i = 0; i < traced.spans.size(); ++i) {
+    const tracing::Span& root = traced.spans[traced.spans[i].root];
     if (only != tracing::none && root.root != only) continue;
     if (limit && (root.request == tracing::none || root.truth.duration() <= *limit)) continue;
-    chosen.selected.push_back(i);
+    selected.push_back(i);
   }
-  const std::vector<std::size_t> all = std::move(chosen.selected);
-  Exported exported{.text = {}, .count = all.size(), .notes = notes_on_tracing(traced)};
-  for (const auto batch : all | std::views::chunk(spans_per_batch)) {
-    chosen.selected.assign(batch.begin(), batch.end());
-    (exported.text.empty() ? exported.text : exported.further_batches.emplace_back()) =
-        format(chosen);
-  }
+  Exported exported{.text_of = {},
+                    .count = selected.size(),
+                    .notes = notes_on_tracing(traced),
+                    .batches = (selected.size() + spans_per_batch - 1) / spans_per_batch};
+  tracing::SpanExport from{rerun.given().outline(), std::move(traced.spans), {}, {}, rerun.id()};
+  from.shifts = arguments.has("--correct-clocks") ? tracing::skew_corrections(from.spans)
+                                                  : std::vector<Duration>(from.spans.size());
+  exported.text_of = [from = std::move(from), all = std::move(selected)](std::size_t i) mutable {
+    from.selected.assign_range(all | std::views::drop(i * spans_per_batch) |
+                               std::views::take(spans_per_batch));
+    return format(from);
+  };
   return exported;
 }
 
@@ -73,13 +81,13 @@ Exported export_metrics(Rerun& rerun, const Arguments&) {
     metrics = OpenMetrics(rerun.from(), rerun.until());
     metrics.read(*stored);
   }
-  return {metrics.text(), metrics.samples()};
+  return one_file(metrics.text(), metrics.samples());
 }
 
 Exported export_records(Rerun& rerun, const Arguments& arguments) {
   const Excerpt excerpt = rerun.excerpt(arguments, {.limit = 200'000});
   if (excerpt.records.empty()) return {};
-  return {to_perfetto(excerpt), excerpt.records.size(), excerpt.beyond_limit};
+  return one_file(to_perfetto(excerpt), excerpt.records.size(), excerpt.beyond_limit);
 }
 
 // Returns the lines of the stored history, which must reach to the end of the window.
@@ -108,7 +116,7 @@ Exported export_history(Rerun& rerun, const Arguments& arguments) {
   recording.finish();
   const std::string text = to_edn(
       stored != nullptr ? stored_history(*stored, rerun.until()) : history.str(), rerun.until());
-  return {text, static_cast<std::uint64_t>(std::count(text.begin(), text.end(), '\n'))};
+  return one_file(text, static_cast<std::uint64_t>(std::ranges::count(text, '\n')));
 }
 
 Exported export_packets(Rerun& rerun, const Arguments&) {
@@ -117,7 +125,7 @@ Exported export_packets(Rerun& rerun, const Arguments&) {
                      "--to pcap needs a real server, because other nodes send no bytes"};
   Pcap capture(rerun.from(), rerun.until());
   rerun.record(capture);
-  return {capture.file(), capture.packets()};
+  return one_file(capture.file(), capture.packets());
 }
 
 struct ExportFormat {
@@ -202,12 +210,13 @@ ExitCode execute_export(const Arguments& arguments) {
         formatted("the selected part of the run has no {}s; nothing was written", to.unit),
         ExitCode::inconclusive);
   }
-  files[0].text = std::move(exported.text);
-  for (std::string& batch : exported.further_batches) {
-    files.push_back({path_of_batch(path, std::to_string(files.size() + 1)), std::move(batch),
-                     std::string(to.prefix), /*named_by_user=*/false});
+  while (files.size() < exported.batches) {
+    files.push_back({path_of_batch(path, std::to_string(files.size() + 1)),
+                     {},
+                     std::string(to.prefix),
+                     /*named_by_user=*/false});
   }
-  write_files(files, arguments.all("RUN"));
+  write_files(files, arguments.all("RUN"), exported.text_of);
   if (to.unit == "span") remove_later_batches(files[0], files.size());
   const bool loads = to.viewer.empty();
   const std::string next = to.unit == "span" ? command_to_post(to.load, path, files.size())

@@ -13,7 +13,7 @@ namespace ballast::tracing {
 
 struct SpanExport {
   const Scenario& scenario;
-  const std::vector<Span>& spans;
+  std::vector<Span> spans;
   std::vector<std::size_t> selected;  // the spans to write
   std::vector<Duration> shifts;       // of all spans: zeros, or skew_corrections()
   std::uint64_t id = 0;               // the upper half of all trace ids; tells runs apart
