@@ -63,6 +63,11 @@ std::string to_text(const Value& v) {
 }
 
 void write_json(JsonWriter& w, const Value& v) {
+  // A list or an object that is only passed on may hold its compact JSON in place of children.
+  if (v.kind >= Value::Kind::array && v.children.empty() && !v.text.empty()) {
+    w.raw(v.text);
+    return;
+  }
   switch (v.kind) {
     case Value::Kind::null:
       w.null();

@@ -104,7 +104,10 @@ void lengthen(Value& body, const Value& shape) {
   member.key_at = body.at;
   const bool is_name = shape.children.size() == 1 && first.is(Value::Kind::object) &&
                        body.is(Value::Kind::string) && body.text == first.key;
-  if (is_name) member.kind = Value::Kind::object;
+  if (is_name) {
+    member.kind = Value::Kind::object;
+    member.text.clear();
+  }
   body.kind = Value::Kind::object;
   body.children = {std::move(member)};
 }

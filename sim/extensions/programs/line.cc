@@ -15,11 +15,11 @@ constexpr std::size_t max_zeros = 65'536;  // a program can forge a record
 
 class LineParser final : public JsonHandler {
  public:
-  LineParser(Value& root, Bodies bodies) : root_(root), as_text_(bodies == Bodies::as_text) {}
+  LineParser(Value& root, Bodies bodies) : root_(root), bodies_(bodies) {}
 
   bool null() override {
     const bool is_member = !text_ && depth_ > 0 && open_[depth_ - 1]->is(Kind::object);
-    if (as_text_ && is_member) return true;
+    if (bodies_ == Bodies::as_text && is_member) return true;
     if (begin(Kind::null) == nullptr) text_->null();
     return end();
   }
@@ -31,7 +31,14 @@ class LineParser final : public JsonHandler {
     }
     return end();
   }
-  bool integer(std::int64_t number) override { return other_number(std::to_string(number)); }
+  bool integer(std::int64_t number) override {
+    if (Value* v = begin(Kind::number)) {
+      v->text = std::to_string(number);
+    } else {
+      text_->value(number);
+    }
+    return end();
+  }
   bool other_number(const std::string& digits) override {
     if (Value* v = begin(Kind::number)) {
       v->text = digits;
@@ -78,15 +85,19 @@ class LineParser final : public JsonHandler {
  private:
   using Kind = Value::Kind;
 
+  bool stays_text(const Value& v) const {
+    if (bodies_ == Bodies::shallow)
+      return depth_ == 2 && v.kind >= Kind::array && open_[1]->key == "body";
+    return bodies_ == Bodies::as_text &&
+           ((depth_ == 1 && v.key == "state") || (depth_ == 3 && v.key == "body"));
+  }
   // Adds a value to the tree. Returns null if the value goes to `text_` instead.
   Value* begin(Kind kind) {
     if (text_) return nullptr;
     Value& v = depth_ == 0 ? root_ : open_[depth_ - 1]->children.emplace_back();
     v.kind = kind;
     if (depth_ > 0 && open_[depth_ - 1]->is(Kind::object)) v.key = key_;
-    const std::string_view name = v.key;
-    if (!as_text_ || !((depth_ == 1 && name == "state") || (depth_ == 3 && name == "body")))
-      return &v;
+    if (!stays_text(v)) return &v;
     text_.emplace(v.text);
     text_depth_ = depth_;
     return nullptr;
@@ -113,7 +124,7 @@ class LineParser final : public JsonHandler {
   }
 
   Value& root_;
-  bool as_text_;
+  Bodies bodies_;
   std::array<Value*, 48> open_;  // a trace nests a body a little deeper, and allows 64 levels
   std::size_t depth_ = 0;
   std::string key_;
@@ -130,9 +141,9 @@ std::string parse_line(std::string_view line, Value& out, Bodies bodies) {
   return std::move(parser.error);
 }
 
-Value parsed(std::string_view json) {
+Value parsed(std::string_view json, Bodies bodies) {
   Value v;
-  parse_line(json, v);
+  parse_line(json, v, bodies);
   return v;
 }
 

@@ -12,14 +12,15 @@ namespace ballast::external {
 
 // With `as_text`, an answer's "state" and the "body" of its effects have their kind but no
 // children, and their `text` is compact JSON. Ballast passes these values on, and needs no tree.
-// Other members that are null are left out.
-enum class Bodies : std::uint8_t { parsed, as_text };
+// Other members that are null are left out. With `shallow`, the lists and objects within the line's
+// own member "body" are such texts.
+enum class Bodies : std::uint8_t { parsed, as_text, shallow };
 
 // Parses strict JSON, without positions. Returns why the line is no JSON; empty if it is.
 std::string parse_line(std::string_view line, Value& out, Bodies bodies = Bodies::parsed);
 
 // REQUIRES valid JSON.
-Value parsed(std::string_view json);
+Value parsed(std::string_view json, Bodies bodies = Bodies::parsed);
 // A missing member is null.
 const Value& get(const Value& object, std::string_view key);
 // Removes a member, and returns it.

@@ -35,14 +35,15 @@ external::Item item_of(Value body) {
   return {name, to_json(body)};
 }
 
-Value body_of(const external::Item& item) {
-  std::string json;
-  JsonWriter w(json);
-  w.begin_object();
-  if (item.type != untyped) w.member("type", item.type);
-  external::write_body(w, item.body);
-  w.end_object();
-  return parsed(json);
+Value body_of(const external::Item& item, Bodies bodies) {
+  Value message = parsed(R"({"body":)" + item.body + "}", bodies);
+  Value body = take(message, "body");
+  if (item.type != untyped) {
+    body.children.insert(
+        body.children.begin(),
+        {.kind = Value::Kind::string, .text = std::string(item.type), .key = "type"});
+  }
+  return body;
 }
 
 }  // namespace ballast::maelstrom

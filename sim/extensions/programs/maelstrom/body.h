@@ -11,6 +11,7 @@ namespace ballast::maelstrom {
 constexpr std::string_view other_source = "@src";
 constexpr std::string_view other_destination = "@dest";
 
+using external::Bodies;
 using external::get;
 using external::integer_of;
 using external::parsed;
@@ -22,6 +23,6 @@ std::string canonical(const Value& v);
 
 // An item's type is the member "type" of the body.
 external::Item item_of(Value body);
-Value body_of(const external::Item& item);
+Value body_of(const external::Item& item, Bodies bodies);
 
 }  // namespace ballast::maelstrom

@@ -137,7 +137,7 @@ class NodeIncarnation {
   }
 
   void receive(const Value& event) {
-    Value body = body_of({get(event, "type").text, to_json(get(event, "body"))});
+    Value body = body_of({get(event, "type").text, to_json(get(event, "body"))}, Bodies::shallow);
     std::string source = take(body, other_source).text;
     if (source.empty()) source = id_of(number(event, "from"));
     if (is_service(source)) {
@@ -158,7 +158,7 @@ class NodeIncarnation {
   void pass_on(std::string_view line, JsonWriter& effects) {
     if (line.empty()) return;
     Value message;
-    if (!external::parse_line(line, message).empty() ||
+    if (!external::parse_line(line, message, Bodies::shallow).empty() ||
         !get(message, "body").is(Value::Kind::object) ||
         !get(message, "src").is(Value::Kind::string) ||
         !get(message, "dest").is(Value::Kind::string)) {
@@ -253,7 +253,7 @@ class Bridge final : public external::Channel {
       : launch_(launch), options_(parse_options(launch.options)) {}
 
   std::string_view ask(std::string_view line) override try {
-    const Value event = parsed(line);
+    const Value event = parsed(line, Bodies::shallow);
     const std::string& kind = get(event, "event").text;
     answer_.clear();
     JsonWriter w(answer_);

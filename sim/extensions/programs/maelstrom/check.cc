@@ -99,9 +99,8 @@ class MaelstromCheck final : public RunCheck, public RunListener {
     const std::uint64_t tenths = (messages * 10 + calls_.size() / 2) / calls_.size();
     std::string finding =
         formatted("the servers exchanged {}.{} messages per operation", tenths / 10, tenths % 10);
-    using enum maelstrom::WorkloadKind;
-    const bool is_set = options_.workload == broadcast || options_.workload == g_set;
-    const auto stable = is_set ? stable_latencies(calls_) : std::vector<Duration>();
+    const auto stable =
+        reads_sets(options_.workload) ? stable_latencies(calls_) : std::vector<Duration>();
     if (!stable.empty()) {
       values.set(median, stable[stable.size() / 2]);
       values.set(longest, stable.back());

@@ -1,7 +1,11 @@
 #include "sim/extensions/programs/maelstrom/workload.h"
 
+#include <algorithm>
+#include <charconv>
+
 #include "sim/base/random.h"
 #include "sim/extensions/programs/maelstrom/body.h"
+#include "sim/history/values.h"
 
 namespace ballast::maelstrom {
 namespace {
@@ -48,12 +52,22 @@ void write_log_request(JsonWriter& w, const Command& command, std::int64_t offse
 // Null counts as an empty list, because many JSON libraries write one so.
 bool is_list(const Value& v) { return v.is(Value::Kind::array) || v.is(Value::Kind::null); }
 bool is_integer_or_null(const Value& v) { return v.is(Value::Kind::null) || integer_of(v); }
-bool is_integer_list(const Value& v) {
-  for (const Value& element : v.children) {
-    if (!integer_of(element)) return false;
+// Gives nothing unless the value is a list of whole numbers.
+std::optional<std::vector<std::int64_t>> integers_in(const Value& v) {
+  if (!is_list(v)) return std::nullopt;
+  const std::string json = v.is(Value::Kind::null) ? "[]" : to_json(v);
+  std::vector<std::int64_t> numbers;
+  numbers.reserve(static_cast<std::size_t>(std::ranges::count(json, ',')) + 1);
+  for (const char *at = &json[1], *const end = &json.back(); at < end; ++at) {
+    const auto [stop, error] = std::from_chars(at, end, numbers.emplace_back());
+    constexpr std::int64_t most = history::Values::max_integer;
+    const bool fits = error == std::errc() && -most <= numbers.back() && numbers.back() <= most;
+    if (!fits || (stop != end && *stop != ',')) return std::nullopt;
+    at = stop;
   }
-  return is_list(v);
+  return numbers;
 }
+bool is_integer_list(const Value& v) { return integers_in(v).has_value(); }
 bool is_pair_list(const Value& v) {
   for (const Value& pair : v.children) {
     if (pair.children.size() != 2 || !is_integer_list(pair)) return false;
@@ -94,8 +108,7 @@ std::string missed_result(WorkloadKind workload, const Call& call) {
            (lists ? "a list of whole numbers" : "a whole number");
   }
   if (type == "poll") return is_pair_list(result) ? "" : "a list of [offset, message] for each key";
-  if (workload == broadcast || workload == g_set)
-    return is_integer_list(result) ? "" : "a list of whole numbers";
+  if (reads_sets(workload)) return is_integer_list(result) ? "" : "a list of whole numbers";
   if (type == "list_committed_offsets")
     return is_integer_or_null(result) ? "" : "a whole number for each key";
   return integer_of(result) || (workload == lin_kv && is_integer_or_null(result))
@@ -131,6 +144,8 @@ bool is_eventual(WorkloadKind workload) {
   return workload == broadcast || workload == g_set || workload == g_counter ||
          workload == pn_counter || workload == kafka;
 }
+
+bool reads_sets(WorkloadKind workload) { return workload == broadcast || workload == g_set; }
 
 Value request_for(WorkloadKind workload, const Command& command, std::uint64_t keys,
                   std::int64_t offset) {
@@ -214,14 +229,11 @@ Completion outcome_of(WorkloadKind workload, const Call& call) {
 }
 
 void pack_elements(WorkloadKind workload, Call& call) {
-  Value* list = workload == broadcast || workload == g_set
-                    ? call.reply.find(result_member(workload, "read"))
-                    : nullptr;
+  Value* list = reads_sets(workload) ? call.reply.find(result_member(workload, "read")) : nullptr;
   if (list == nullptr || get(call.reply, "type").text == "error") return;
-  std::vector<std::int64_t> elements;
-  elements.reserve(list->children.size());
-  for (const Value& each : std::exchange(list->children, {})) elements.push_back(*integer_of(each));
-  call.elements = std::make_shared<const std::vector<std::int64_t>>(std::move(elements));
+  call.elements = std::make_shared<const std::vector<std::int64_t>>(*integers_in(*list));
+  Value empty{.kind = list->kind, .key = list->key};
+  std::swap(*list, empty);  // An assignment would keep the memory of the text.
 }
 
 const Value& result_of(WorkloadKind workload, const Call& call) {

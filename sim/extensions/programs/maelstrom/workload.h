@@ -29,6 +29,8 @@ struct Call {
 std::string_view operations_of(WorkloadKind workload);
 // Whether the workload promises only that nodes agree in the end, and so needs final reads.
 bool is_eventual(WorkloadKind workload);
+// Whether a read returns a whole set. Such a reply may keep its list as text; see Bodies.
+bool reads_sets(WorkloadKind workload);
 
 // `keys` is the number of keys. For kafka, a poll begins at `offset`, and a commit ends before it.
 Value request_for(WorkloadKind workload, const Command& command, std::uint64_t keys,
