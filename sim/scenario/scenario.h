@@ -245,7 +245,7 @@ struct ExpectSpec {
   static constexpr std::string_view doc =
       "The expected result of the scenario. Any further key names a metric and bounds it, as in "
       "\"lost_writes\": 0 or \"p99\": \"<50ms\". A run that misses a bound ends with exit code 3. "
-      "Bounds are not judged under random faults.";
+      "A sweep judges the bounds in runs without random faults.";
   static constexpr std::string_view example = R"({"verdict": "held"})";
   static constexpr auto fields =
       Fields{field("verdict", &ExpectSpec::verdict, "The verdict that a run should have."),
