@@ -51,3 +51,28 @@ def test_no_text_of_the_protocol_carries_a_secret_into_a_result(folder, command)
     assert "done with $TOKEN" in done.stdout and "hunter" not in done.stdout + done.stderr
     files = [each for each in (folder / "out").rglob("*") if each.is_file()]
     assert [each.name for each in files if b"hunter" in each.read_bytes()] == []
+
+
+MAELSTROM_NODE = """
+import json, os, sys
+for message in map(json.loads, sys.stdin):
+    body = message["body"]
+    reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
+    if body["type"] == "generate":
+        reply["id"] = f"{os.environ['TOKEN']} {message['src']} {body['msg_id']}"
+    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": reply}), flush=True)
+"""
+
+
+def test_no_reply_of_a_maelstrom_node_carries_a_secret_into_a_result(folder):
+    (folder / "node.py").write_text(MAELSTROM_NODE)
+    (folder / "s.json").write_text(json.dumps({
+        "duration": "1s", "workload": {"arrivals": {"poisson": "20/s"}},
+        "nodes": {"app": {"environment": ["TOKEN"], "protocol": "maelstrom",
+                          "config": {"workload": "unique-ids"},
+                          "program": shlex.join([sys.executable, "-S", "node.py"])}}}))
+    simulator.ballast("run", "s.json", "--allow-programs", "--out", "out",
+                      env={"TOKEN": "hunter2-xyzzy"})
+    assert "$TOKEN" in (folder / "out/history.jsonl").read_text()
+    files = [each for each in (folder / "out").rglob("*") if each.is_file()]
+    assert [each.name for each in files if b"hunter" in each.read_bytes()] == []

@@ -137,7 +137,7 @@ class NodeIncarnation {
   }
 
   void receive(const Value& event) {
-    Value body = body_of({get(event, "type").text, to_json(get(event, "body"))}, Bodies::shallow);
+    Value body = body_of({get(event, "type").text, to_json(get(event, "body"))});
     std::string source = take(body, other_source).text;
     if (source.empty()) source = id_of(number(event, "from"));
     if (is_service(source)) {

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "sim/base/secrets.h"
 #include "sim/base/text.h"
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/maelstrom/body.h"
@@ -50,9 +51,9 @@ class RequestFilter final : public Wrapper {
 
   void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
     if (payload.type != item_type_) return;  // Maelstrom has no administrative commands
-    const bool of_client = from.value > servers_ ||
-                           get(body_of(items(context)[payload.slot], Bodies::shallow), other_source)
-                               .text.starts_with('c');
+    const bool of_client =
+        from.value > servers_ ||
+        get(body_of(items(context)[payload.slot]), other_source).text.starts_with('c');
     if (!of_client || is_new(from, payload, context)) inner_->deliver(from, payload, context);
   }
 
@@ -101,10 +102,10 @@ class MaelstromClient final : public Wrapper {
   void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
     if (payload.type == Pools::request_type)
       return obey(context.pools->requests()[payload.slot].command, context);
-    const Item& item = items(context)[payload.slot];
-    Value body = body_of(item, reads_sets(workload_) ? Bodies::shallow : Bodies::parsed);
-    if (body.find(other_destination) == nullptr) return take_reply(from, std::move(body), context);
-    if (is_new(from, payload, context)) delay(from, body_of(item, Bodies::parsed), context);
+    Value body = body_of(items(context)[payload.slot]);
+    if (body.find(other_destination) == nullptr)
+      return take_reply(from, reads_sets(workload_) ? std::move(body) : opened(body), context);
+    if (is_new(from, payload, context)) delay(from, opened(body), context);
   }
 
   WorkloadKind workload() const { return workload_; }
@@ -300,8 +301,7 @@ const Call* find_call(const World& world, const Occurrence& message) {
   const MaelstromClient* client = client_of(world, {last});
   if (client == nullptr || message.payload.type == Pools::request_type) return nullptr;
   const Value body =
-      body_of(static_cast<const Pool<Item>&>(world.pools()[message.payload])[message.payload.slot],
-              Bodies::shallow);
+      body_of(static_cast<const Pool<Item>&>(world.pools()[message.payload])[message.payload.slot]);
   return client->find(get(body, sender == last ? "msg_id" : "in_reply_to"));
 }
 
@@ -328,7 +328,7 @@ std::string history_members(const World& world, const RequestId& id, bool succee
   if (has_result && call.elements) {
     write_json(w.key("value"), *call.elements);
   } else {
-    write_json(w.key("value"), has_result ? result : argument);
+    w.key("value").raw(json_without_secrets(to_json(has_result ? result : argument)));
   }
   w.member("node", to_text(call.server));
   return json.substr(1);
