@@ -309,15 +309,16 @@ void check_output(const OutputFile& file, const std::vector<std::string>& inputs
 }
 
 void write_files(const std::vector<OutputFile>& files, const std::vector<std::string>& inputs) {
-  write_files(files, inputs, [&](std::size_t index) { return files[index].text; });
+  write_files(files, inputs, nullptr);
 }
 
 void write_files(const std::vector<OutputFile>& files, const std::vector<std::string>& inputs,
-                 const std::function<std::string(std::size_t index)>& text_of) {
+                 FileTexts* texts) {
   for (const OutputFile& file : files) check_output(file, inputs);
   std::vector<PreparedFile> prepared;
   for (std::size_t i = 0; i < files.size(); ++i) {
-    const OutputFile file{files[i].path, text_of(i), files[i].begins};
+    const OutputFile made{files[i].path, texts != nullptr ? texts->text_of(i) : "", {}};
+    const OutputFile& file = texts != nullptr ? made : files[i];
     if (is_stream(file.path)) {
       write_stream(file);
     } else {

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
 #include <iosfwd>
 #include <string>
 #include <string_view>
@@ -75,8 +74,15 @@ void check_output(const OutputFile& file, const std::vector<std::string>& inputs
 // Writes all files or, on any error, none. Writes directly to pipes and terminals. Creates missing
 // folders.
 void write_files(const std::vector<OutputFile>& files, const std::vector<std::string>& inputs);
-// The same for files that are too large to hold at once: `text_of` makes the text of each in turn.
+
+// Makes the texts of files that are too large to hold all at once.
+class FileTexts {
+ public:
+  virtual ~FileTexts() = default;
+  virtual std::string text_of(std::size_t index) = 0;
+};
+// Like the above, but asks for each text once, in place of OutputFile::text.
 void write_files(const std::vector<OutputFile>& files, const std::vector<std::string>& inputs,
-                 const std::function<std::string(std::size_t index)>& text_of);
+                 FileTexts* texts);
 
 }  // namespace ballast

@@ -1,7 +1,7 @@
 // `ballast export`: writes a run in the format of another tool. A format is a row of `exporters`.
 #include <algorithm>
 #include <filesystem>
-#include <functional>
+#include <memory>
 #include <ranges>
 #include <sstream>
 #include <utility>
@@ -22,21 +22,37 @@ namespace ballast {
 namespace {
 
 struct Exported {
-  std::function<std::string(std::size_t batch)> text_of;
+  std::string text;
   std::uint64_t count = 0;
   std::uint64_t left_out = 0;  // because of --limit
   std::vector<Note> notes = {};
-  std::size_t batches = 1;  // Each is a file.
+  // Spans come in batches instead, each of which is a file.
+  std::unique_ptr<FileTexts> batches = {};
+  std::size_t file_count = 1;
 };
-
-Exported one_file(std::string text, std::uint64_t count, std::uint64_t left_out = 0) {
-  return {[text = std::move(text)](std::size_t) mutable { return std::move(text); }, count,
-          left_out};
-}
 
 // Jaeger drops spans in silence beyond the 2,000 that its queue holds by default. So many spans
 // also stay far below the 20 MiB that the OpenTelemetry Collector takes at once.
 constexpr std::size_t spans_per_batch = 1'000;
+
+using SpanFormat = std::string (*)(const tracing::SpanExport&);
+
+class SpanBatches final : public FileTexts {
+ public:
+  SpanBatches(tracing::SpanExport all, SpanFormat format)
+      : batch_(std::move(all)), selected_(std::move(batch_.selected)), format_(format) {}
+
+  std::string text_of(std::size_t index) override {
+    batch_.selected.assign_range(selected_ | std::views::drop(index * spans_per_batch) |
+                                 std::views::take(spans_per_batch));
+    return format_(batch_);
+  }
+
+ private:
+  tracing::SpanExport batch_;
+  std::vector<std::size_t> selected_;
+  SpanFormat format_;
+};
 
 tracing::TracedRun trace_or_read(Rerun& rerun) {
   tracing::Tracer tracer(rerun.from(), rerun.until());
@@ -47,7 +63,7 @@ tracing::TracedRun trace_or_read(Rerun& rerun) {
   return tracer.take();
 }
 
-template <std::string (&format)(const tracing::SpanExport&)>
+template <SpanFormat format>
 Exported export_spans(Rerun& rerun, const Arguments& arguments) {
   const std::optional<Duration> limit = arguments.duration("--slower-than", {});
   tracing::TracedRun traced = trace_or_read(rerun);
@@ -60,18 +76,17 @@ Exported export_spans(Rerun& rerun, const Arguments& arguments) {
     if (limit && (root.request == tracing::none || root.truth.duration() <= *limit)) continue;
     selected.push_back(i);
   }
-  Exported exported{.text_of = {},
+  Exported exported{.text = {},
                     .count = selected.size(),
                     .notes = notes_on_tracing(traced),
-                    .batches = (selected.size() + spans_per_batch - 1) / spans_per_batch};
-  tracing::SpanExport from{rerun.given().outline(), std::move(traced.spans), {}, {}, rerun.id()};
-  from.shifts = arguments.has("--correct-clocks") ? tracing::skew_corrections(from.spans)
-                                                  : std::vector<Duration>(from.spans.size());
-  exported.text_of = [from = std::move(from), all = std::move(selected)](std::size_t i) mutable {
-    from.selected.assign_range(all | std::views::drop(i * spans_per_batch) |
-                               std::views::take(spans_per_batch));
-    return format(from);
-  };
+                    .file_count = (selected.size() + spans_per_batch - 1) / spans_per_batch};
+  std::vector<Duration> shifts = arguments.has("--correct-clocks")
+                                     ? tracing::skew_corrections(traced.spans)
+                                     : std::vector<Duration>(traced.spans.size());
+  exported.batches = std::make_unique<SpanBatches>(
+      tracing::SpanExport{rerun.given().outline(), std::move(traced.spans), std::move(selected),
+                          std::move(shifts), rerun.id()},
+      format);
   return exported;
 }
 
@@ -81,13 +96,13 @@ Exported export_metrics(Rerun& rerun, const Arguments&) {
     metrics = OpenMetrics(rerun.from(), rerun.until());
     metrics.read(*stored);
   }
-  return one_file(metrics.text(), metrics.samples());
+  return {metrics.text(), metrics.samples()};
 }
 
 Exported export_records(Rerun& rerun, const Arguments& arguments) {
   const Excerpt excerpt = rerun.excerpt(arguments, {.limit = 200'000});
   if (excerpt.records.empty()) return {};
-  return one_file(to_perfetto(excerpt), excerpt.records.size(), excerpt.beyond_limit);
+  return {to_perfetto(excerpt), excerpt.records.size(), excerpt.beyond_limit};
 }
 
 // Returns the lines of the stored history, which must reach to the end of the window.
@@ -116,7 +131,7 @@ Exported export_history(Rerun& rerun, const Arguments& arguments) {
   recording.finish();
   const std::string text = to_edn(
       stored != nullptr ? stored_history(*stored, rerun.until()) : history.str(), rerun.until());
-  return one_file(text, static_cast<std::uint64_t>(std::ranges::count(text, '\n')));
+  return {text, static_cast<std::uint64_t>(std::ranges::count(text, '\n'))};
 }
 
 Exported export_packets(Rerun& rerun, const Arguments&) {
@@ -125,7 +140,7 @@ Exported export_packets(Rerun& rerun, const Arguments&) {
                      "--to pcap needs a real server, because other nodes send no bytes"};
   Pcap capture(rerun.from(), rerun.until());
   rerun.record(capture);
-  return one_file(capture.file(), capture.packets());
+  return {capture.file(), capture.packets()};
 }
 
 struct ExportFormat {
@@ -210,13 +225,14 @@ ExitCode execute_export(const Arguments& arguments) {
         formatted("the selected part of the run has no {}s; nothing was written", to.unit),
         ExitCode::inconclusive);
   }
-  while (files.size() < exported.batches) {
+  files[0].text = std::move(exported.text);
+  while (files.size() < exported.file_count) {
     files.push_back({path_of_batch(path, std::to_string(files.size() + 1)),
                      {},
                      std::string(to.prefix),
                      /*named_by_user=*/false});
   }
-  write_files(files, arguments.all("RUN"), exported.text_of);
+  write_files(files, arguments.all("RUN"), exported.batches.get());
   if (to.unit == "span") remove_later_batches(files[0], files.size());
   const bool loads = to.viewer.empty();
   const std::string next = to.unit == "span" ? command_to_post(to.load, path, files.size())
