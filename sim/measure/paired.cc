@@ -1,6 +1,8 @@
 #include "sim/measure/paired.h"
 
 #include <algorithm>
+#include <bit>
+#include <optional>
 
 #include "sim/base/assert.h"
 #include "sim/base/random.h"
@@ -23,22 +25,43 @@ std::uint64_t rejected_of(std::uint64_t bits, Ratio confidence) {
                                     confidence.denominator / 2);
 }
 
-// Returns the means of 2 ^ bits - 1 subsets of the values, in ascending order: of all that are not
-// empty if there are so many, and otherwise of random ones.
+// Keeps the lowest of the numbers that it gets.
+class Lowest {
+ public:
+  explicit Lowest(std::size_t count) : count_(count) {}
+
+  void add(WideSigned number) {
+    if (bound_ && number >= *bound_) return;
+    kept_.push_back(number);
+    if (kept_.size() == 2 * count_) bound_ = highest();
+  }
+  // REQUIRES that `count` numbers have come.
+  WideSigned highest() {
+    std::sort(kept_.begin(), kept_.end());
+    kept_.resize(count_);
+    return kept_.back();
+  }
+
+ private:
+  std::size_t count_;
+  std::vector<WideSigned> kept_;
+  std::optional<WideSigned> bound_;
+};
+
+// Returns the means of 2 ^ bits - 1 subsets of the values: of all that are not empty if there are
+// so many, and otherwise of random ones.
 std::vector<WideSigned> subset_means(std::span<const WideSigned> values, std::uint64_t bits) {
   std::vector<WideSigned> means;
   for (std::uint64_t subset = 1; (means.size() + 1) >> bits == 0; ++subset) {
     WideSigned sum = 0, count = 0;
-    std::uint64_t members = subset;
-    for (std::size_t i = 0; i < values.size(); ++i, members >>= 1) {
-      if (values.size() > bits && i % 64 == 0) members = draw(mix(subset), i);
-      if ((members & 1) == 0) continue;
-      sum += values[i];
-      ++count;
+    for (std::size_t first = 0; first < values.size(); first += 64) {
+      std::uint64_t members = values.size() > bits ? draw(mix(subset), first) : subset;
+      if (values.size() - first < 64) members &= (std::uint64_t{1} << (values.size() - first)) - 1;
+      for (; members != 0; members &= members - 1, ++count)
+        sum += values[first + static_cast<std::size_t>(std::countr_zero(members))];
     }
     if (count > 0) means.push_back(sum / count);
   }
-  std::sort(means.begin(), means.end());
   return means;
 }
 
@@ -46,15 +69,22 @@ std::vector<WideSigned> subset_means(std::span<const WideSigned> values, std::ui
 // extreme means of subsets give both the test and its interval (Hartigan, "Using subsample values
 // as typical values", JASA 64, 1969).
 void test_signs(std::span<const WideSigned> by_seed, Ratio confidence, Difference& pair) {
-  // Random subsets are so many that at least 32 lie beyond each end, up to a million in all.
-  const std::uint64_t bits =
-      std::min<std::uint64_t>({by_seed.size(), seeds_needed(2, confidence) + 5, 20});
+  // At least 32 random subsets lie beyond each end. Among many alternatives the ends are far out,
+  // and the work would grow with their square, so as few as two must do. The test stays exact.
+  const std::uint64_t least = seeds_needed(2, confidence);
+  const std::uint64_t wanted = std::max(least + 1, std::min<std::uint64_t>(least + 5, 14));
+  const std::uint64_t bits = std::min<std::uint64_t>({by_seed.size(), wanted, 20});
   const std::uint64_t rejected = rejected_of(bits, confidence);
   if (rejected == 0) return;
   const std::vector<WideSigned> means = subset_means(by_seed, bits);
   SIM_ASSERT(2 * rejected <= means.size(), "the two rejected tails do not overlap");
-  pair.estimate.low = means[rejected - 1];
-  pair.estimate.high = means[means.size() - rejected];
+  Lowest lowest(rejected), negated(rejected);
+  for (const WideSigned mean : means) {
+    lowest.add(mean);
+    negated.add(-mean);
+  }
+  pair.estimate.low = lowest.highest();
+  pair.estimate.high = -negated.highest();
   pair.is_significant = *pair.estimate.low > 0 || *pair.estimate.high < 0;
 }
 

@@ -3,6 +3,8 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 #include "sim/base/random.h"
 
 using namespace ballast;
@@ -79,4 +81,20 @@ TEST_CASE("with many alternatives, each is compared with the first") {
   const std::vector<std::vector<WideSigned>> many(9, {1, 2, 3});
   CHECK(differences(few, {95, 100}).size() == 6);
   CHECK(differences(many, {95, 100}).size() == 8);
+}
+
+TEST_CASE("among many equal alternatives, few comparisons find a difference") {
+  int with_difference = 0;
+  for (std::uint64_t trial = 0; trial < 40; ++trial) {
+    std::vector<std::vector<WideSigned>> values(30);
+    Stream random(trial, Purpose::choice, 0);
+    for (std::vector<WideSigned>& each : values) {
+      while (each.size() < 24) each.push_back(random.below(1'000'000));
+    }
+    with_difference +=
+        std::ranges::any_of(differences(values, {95, 100}), &Difference::is_significant);
+    for (WideSigned& each : values.back()) each += 2'000'000;
+    CHECK(differences(values, {95, 100}).back().is_significant);
+  }
+  CHECK(with_difference <= 4);
 }
