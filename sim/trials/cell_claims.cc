@@ -94,10 +94,14 @@ CellClaim expect_violation(std::vector<CellClaim>& claims, bool wants_any) {
   const bool is_found = std::ranges::any_of(claims, [&](const Claim& each) {
     return verdict_of(each) == Verdict::violated && (wants_any || each.is_expected);
   });
+  // A claim has only its worst end, so another violation of it hides the expected one.
+  const std::string why_not =
+      std::ranges::contains(claims, Verdict::violated, [](const Claim& c) { return verdict_of(c); })
+          ? "a run has another violation than the expected one"
+          : "no run has the violation that is expected";
   const bool is_refuted = wants_any && std::ranges::none_of(claims, &Claim::is_open);
   for (Claim& each : claims) each.is_expected |= each.is_open() ? is_found : wants_any;
-  return demand(ClaimKind::expectation, "expect", "not_as_expected",
-                is_found ? "" : "no run has the violation that is expected",
+  return demand(ClaimKind::expectation, "expect", "not_as_expected", is_found ? "" : why_not,
                 is_refuted ? ClaimState::broken : ClaimState::undecided);
 }
 

@@ -257,6 +257,11 @@ class Verdicts(SweepCase):
             remark = require_note(self.summary(), "not_as_expected", unmet)["message"]
             self.assertNotIn(met, remark)
 
+    def test_another_violation_is_not_said_to_be_none(self):
+        self.sweep(ROOT / "scenarios/faults/lying_disks.json", "--seeds", "48..49",
+                   "--shrink", "0s", "--out", "out", code=1)
+        require_note(self.summary(), "not_as_expected", "another violation")
+
 
 class Corpus(SweepCase):
     def setUp(self):
