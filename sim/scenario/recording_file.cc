@@ -15,6 +15,7 @@
 #include "sim/load/workload.h"
 #include "sim/scenario/access_log.h"
 #include "sim/scenario/request_table.h"
+#include "sim/scenario/table.h"
 
 namespace ballast {
 namespace {
@@ -124,19 +125,42 @@ class RequestReader {
 
   // Returns false unless the present line begins a table.
   bool read_table(std::string_view needed) {
-    const auto sink = [&](const LoggedRequest& each, std::optional<std::string_view> key) {
-      key ? add(each, *key) : add_logged(each);
+    const auto sink = [&](const LoggedRequest& each, bool is_log) {
+      is_log ? add_logged(each) : add(each, key_of(each));
     };
     const std::optional<TableOfRequests> table =
         read_request_table(file_, *parser_, {needed, options_.workers ? "at" : ""}, sink);
-    if (table && table->skipped_lines > 0)
-      file_.note("log_lines_skipped", "skipped " + counted(table->skipped_lines, "line") + " of ",
+    if (!table) return false;
+    // A log also has other objects than requests.
+    const std::size_t skipped =
+        table->skipped_lines + before_table_.others + (table->is_log ? 0 : before_table_.objects);
+    if (before_table_.first_row && !table->is_log) {
+      file_.problems().add(
+          ErrorCode::syntax, *before_table_.first_row,
+          "the line looks like a row, but is no JSON or stands above the headings");
+    } else if (skipped > 0) {
+      file_.note("log_lines_skipped", "skipped " + counted(skipped, "line") + " of ",
                  " as no requests");
-    if (table && lines_.good > 0) account_for_log(needed);
-    return table.has_value();
+    }
+    if (lines_.good > 0) account_for_log(needed);
+    return true;
+  }
+
+  // Only a title may be passed over in silence.
+  void count_line_before_table() {
+    const Table line(file_);
+    const char first = file_.line().front();
+    if (line.is_json()) {
+      ++before_table_.objects;
+    } else if (first == '{' || !line.is_title()) {
+      ++before_table_.others;
+      const bool is_row = first == '{' || parse_time_stamp(line.headings().front(), "ns");
+      if (is_row && !before_table_.first_row) before_table_.first_row = file_.at();
+    }
   }
 
   std::string_view key_of(const LoggedRequest& each) const {
+    if (each.key) return *each.key;
     if (options_.key == LoggedKey::none) return {};
     if (options_.key == LoggedKey::client) return each.client;
     return options_.key == LoggedKey::uri ? each.uri : each.uri.substr(0, each.uri.find('?'));
@@ -185,12 +209,15 @@ class RequestReader {
     std::size_t bad = 0;
     Position first_bad;
     do {
-      if (good == 0 && bad < max_lines_before_table && read_table(needed)) return;
+      const bool may_begin_table = good == 0 && bad < max_lines_before_table;
+      if (may_begin_table && read_table(needed)) return;
       if (const std::optional<LoggedRequest> each = parser_->read(file_.line(), unit)) {
         if (!each->lacks_unit.empty() && !each->is_own_answer) return refuse_unit(*each);
+        if (each->has_unknown_times) return refuse_unknown_times();
         add_logged(*each);
-      } else if (bad++ == 0) {
-        first_bad = file_.at();
+      } else {
+        if (bad++ == 0) first_bad = file_.at();
+        if (may_begin_table) count_line_before_table();
       }
     } while (file_.next());
     if (file_.has_named_columns())
@@ -244,6 +271,13 @@ class RequestReader {
         ErrorCode::wrong_value, file_.at(),
         formatted("{} has no unit, and the log is in no format that gives one; {}",
                   in_quotes(each.lacks_unit), file_.advice_to_name("service=:ms")));
+  }
+
+  void refuse_unknown_times() {
+    file_.problems().add(
+        ErrorCode::wrong_value, file_.at(),
+        "the line has more than two times without names; repeat nginx's log_format in the replay, "
+        R"(as in {"requests": FILE, "formats": ["$remote_addr ... $request_time ..."]})");
   }
 
   void account_for_service_times(std::string_view needed) {
@@ -366,6 +400,10 @@ class RequestReader {
   struct {
     std::size_t good = 0, own = 0, shed = 0;
   } lines_;
+  struct {
+    std::size_t objects = 0, others = 0;
+    std::optional<Position> first_row;
+  } before_table_;
 };
 
 }  // namespace

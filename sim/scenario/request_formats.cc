@@ -66,6 +66,7 @@ constexpr RequestFormat known_formats[] = {
      .method = "request_method",
      .client = "request_remote_ip",
      .is_of_proxy = true,
+     .mark_of_server = "resp_headers_via",
      .status = "status",
      .kind = "msg",
      .kind_of_requests = "handled request"},

@@ -21,6 +21,8 @@ struct RequestFormat {
   std::string_view client = {};
   std::string_view server = "server";
   bool is_of_proxy = false;  // A row without a server's time is then the proxy's own answer.
+  // If any row has this column, those without it are the proxy's own answers.
+  std::string_view mark_of_server = {};
   std::string_view status = {};
   // Only the rows in which this column has this value are requests.
   std::string_view kind = {};

@@ -18,8 +18,10 @@ constexpr std::string_view headings_of_vegeta =
 
 bool is_row_of_vegeta(std::string_view line) {
   constexpr std::size_t digits_of_nanoseconds = 19;
+  if (line.starts_with('"')) line.remove_prefix(1);
+  const auto is_separator = [](char c) { return c == ',' || c == ';' || c == '\t'; };
   return line.find_first_not_of("0123456789") == digits_of_nanoseconds &&
-         std::ranges::count(line, ',') >= std::ranges::count(headings_of_vegeta, ',');
+         std::ranges::count_if(line, is_separator) >= std::ranges::count(headings_of_vegeta, ',');
 }
 
 const RequestFormat* format_of(const Table& table) {
@@ -38,6 +40,34 @@ std::string_view without_host(std::string_view uri) {
   return scheme == uri.npos ? uri : uri.substr(std::min(uri.find('/', scheme + 3), uri.size()));
 }
 
+// JMeter has rows that repeat the work of others: that of a transaction, and those of a request's
+// redirects and resources, which follow it as LABEL-0, LABEL-1 and so on.
+class RepeatedWork {
+ public:
+  explicit RepeatedWork(const Table& table)
+      : table_(table), message_(table.find("responsemessage")), thread_(table.find("threadname")) {}
+
+  bool includes(const LoggedRequest& row) {
+    if (!message_) return false;
+    if (table_.cell(message_->index).starts_with("Number of samples in transaction")) return true;
+    const std::string_view thread = thread_ ? table_.cell(thread_->index) : "";
+    if (thread == parent_thread_ && row.stamp < parent_end_ &&
+        row.uri.starts_with(parent_prefix_) &&
+        row.uri.find_first_not_of("0123456789-", parent_prefix_.size()) == row.uri.npos)
+      return true;
+    parent_prefix_ = std::string(row.uri) + "-";
+    parent_thread_ = thread;
+    parent_end_ = row.stamp + row.response.value_or(Duration{});
+    return false;
+  }
+
+ private:
+  const Table& table_;
+  std::optional<Column> message_, thread_;
+  std::string parent_prefix_, parent_thread_;
+  Duration parent_end_;
+};
+
 class RequestTable {
  public:
   RequestTable(RecordingLines& file, Table& table, const RequestFormat& format)
@@ -51,6 +81,7 @@ class RequestTable {
         uri_(column({}, format.uri)),
         method_(column({}, format.method)),
         client_(column({}, format.client)),
+        mark_of_server_(column({}, format.mark_of_server)),
         status_(column({}, format.status)),
         kind_(column({}, format.kind)) {
     if (service_ && service_->unit.empty() && !is_named("service")) service_->unit = format.unit;
@@ -89,16 +120,28 @@ class RequestTable {
         file_.skip_column(table_.headings()[i]);
     }
     if (is_at(key_, 0)) table_.allow_hash_in_first_column();
-    // JMeter's row for a transaction repeats its requests.
-    const std::optional<Column> message = table_.find("responsemessage");
+    RepeatedWork repeated(table_);
+    bool has_whole_seconds = false, has_fractions = false;
     while (table_.next()) {
-      if (cell(kind_) != format_.kind_of_requests) continue;
-      if (result.is_log &&
-          (cell(at_).empty() || cell(message).starts_with("Number of samples in transaction"))) {
+      // k6 declares a metric in a row of its kind that has no values.
+      const bool is_declaration = kind_ && cell(at_).empty() && cell(service_).empty();
+      if (cell(kind_) != format_.kind_of_requests || is_declaration) continue;
+      const std::optional<LoggedRequest> each =
+          result.is_log && cell(at_).empty() ? std::nullopt : std::optional(request());
+      if (!each || (result.is_log && repeated.includes(*each))) {
         ++result.skipped_lines;
         continue;
       }
-      sink(request(), key_ || !uri_ ? std::optional(cell(key_)) : std::nullopt);
+      if (each->response > Duration{})
+        (each->response->ns % 1'000'000'000 == 0 ? has_whole_seconds : has_fractions) = true;
+      sink(*each, result.is_log);
+    }
+    // Caddy's duration_format may choose a smaller unit, and the log does not say so.
+    if (format_.unit == "s" && file_.named("service") == nullptr && has_whole_seconds &&
+        !has_fractions) {
+      file_.problems().add(ErrorCode::wrong_value, {file_.at().source},
+                           "all durations are whole numbers, so they may not be seconds; " +
+                               file_.advice_to_name("service=:ms"));
     }
     result.skipped_lines += table_.skipped_lines();
     return result;
@@ -131,6 +174,8 @@ class RequestTable {
     } else {
       each.is_own_answer = format_.is_of_proxy && each.response <= Duration{};
     }
+    each.is_whole_request = mark_of_server_ && cell(mark_of_server_).empty();
+    if (key_ || !uri_) each.key = cell(key_);
     each.server = cell(server_);
     each.method = cell(method_);
     each.client = cell(client_);
@@ -155,7 +200,8 @@ class RequestTable {
   RecordingLines& file_;
   Table& table_;
   const RequestFormat& format_;
-  std::optional<Column> at_, service_, key_, server_, uri_, method_, client_, status_, kind_;
+  std::optional<Column> at_, service_, key_, server_, uri_, method_, client_, mark_of_server_,
+      status_, kind_;
 };
 
 }  // namespace

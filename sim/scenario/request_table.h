@@ -8,8 +8,8 @@
 
 namespace ballast {
 
-// Takes a request, and its key if the table has a column for that.
-using RequestSink = std::function<void(const LoggedRequest&, std::optional<std::string_view> key)>;
+// Takes a request, and whether the table has the format of a product.
+using RequestSink = std::function<void(const LoggedRequest&, bool is_log)>;
 
 struct TableOfRequests {
   bool is_log = false;  // The table has the format of a product.

@@ -37,11 +37,32 @@ std::optional<Duration> round_trip_in(Table& table, const Column& column) {
   return time > longest_delay ? std::nullopt : time;
 }
 
-RoundTrips read_pings(RecordingLines& file, Table& table, const Column& from, const Column& to) {
+// Returns the unit that a title or the first heading names. "US" is also a country and "(s)" a
+// plural, so these two count only at the end, and only as in "RTT (US)", "avg_us" or "ping in s".
+std::string_view unit_in_words(const std::string& text) {
+  constexpr std::string_view words_for_time[] = {"rtt",  "latency", "ping", "trip", "trips",
+                                                 "time", "delay",   "avg",  "mean"};
+  const std::string plain = plain_heading(text);
+  bool is_of_time = false;
+  for (std::string_view rest = plain; !rest.empty();) {
+    const std::string_view word = take_until(rest, '_');
+    const bool is_clear = word == "us"
+                              ? text.contains("us") || (is_of_time && !text.contains(" US"))
+                          : word == "s" ? is_of_time
+                                        : true;
+    const bool may_stand_here = rest.empty() || (word != "us" && word != "s");
+    if (is_clear && may_stand_here && !unit_named(word).empty()) return unit_named(word);
+    is_of_time |= std::ranges::contains(words_for_time, word);
+  }
+  return {};
+}
+
+RoundTrips read_pings(RecordingLines& file, Table& table, const Column& from, const Column& to,
+                      std::string_view unit_of_title) {
   std::optional<Column> time = table.column_for("rtt", headings_of_pings);
   if (time && time->unit.empty() &&
       table.find(headings_of_pings).value_or(from).index == time->index)
-    time->unit = "ms";
+    time->unit = unit_of_title.empty() ? "ms" : unit_of_title;
   if (!time) time = table.column_for("rtt", headings_of_other_times);
   if (!time) {
     file.problems().add(ErrorCode::missing_key, file.at(),
@@ -53,9 +74,12 @@ RoundTrips read_pings(RecordingLines& file, Table& table, const Column& from, co
   std::map<std::string, std::string> spellings;  // The first of each name counts.
   const auto name_in = [&](const Column& column) {
     const std::string_view name = table.cell(column.index);
+    if (name.empty()) table.wrong(column.index, "the name of a zone in each row");
     return spellings.try_emplace(lower(name), name).first->second;
   };
+  const std::optional<Column> unit = table.find(std::array<std::string_view, 2>{"unit", "units"});
   while (table.next()) {
+    if (unit) time->unit = unit_named(lower(table.cell(unit->index)));
     if (const std::optional<Duration> ping = round_trip_in(table, *time))
       pings[{name_in(from), name_in(to)}].push_back(*ping);
   }
@@ -81,20 +105,7 @@ void add_name(const std::string& name, Position at, std::set<std::string>& known
   }
 }
 
-// The first heading may give the unit after a word for a time, as "RTT (us)" does, and "US" not.
-std::string_view unit_of_corner(const std::string& heading) {
-  constexpr std::string_view words_for_time[] = {"rtt", "latency", "ping", "trip", "trips", "time"};
-  const std::string corner = plain_heading(heading);
-  bool is_of_time = false;
-  for (std::string_view rest = corner; !rest.empty();) {
-    const std::string_view word = take_until(rest, '_');
-    if (is_of_time && !unit_named(word).empty()) return unit_named(word);
-    is_of_time |= std::ranges::contains(words_for_time, word);
-  }
-  return {};
-}
-
-RoundTrips read_matrix(RecordingLines& file, Table& table) {
+RoundTrips read_matrix(RecordingLines& file, Table& table, std::string_view unit_of_title) {
   if (file.has_named_columns()) {
     file.problems().add(ErrorCode::missing_key, file.at(),
                         "the file lacks the columns that its name gives; for a matrix, " +
@@ -102,7 +113,8 @@ RoundTrips read_matrix(RecordingLines& file, Table& table) {
   }
   const std::vector<std::string>& headings = table.headings();
   const NamedColumn* const named = file.named("rtt");
-  const std::string_view unit = named != nullptr ? named->unit : unit_of_corner(headings.front());
+  std::string_view unit = named != nullptr ? named->unit : unit_in_words(headings.front());
+  if (unit.empty()) unit = unit_of_title;
   RoundTrips matrix;
   std::set<std::string> receivers, senders;
   std::map<std::string, std::string> spellings;
@@ -140,15 +152,18 @@ bool has_only_names(RecordingLines& file) {
 // `ahead` reads the same text.
 RoundTrips read_either_form(RecordingLines& file, RecordingLines& ahead) {
   ahead.next();
+  std::string_view unit_of_title;
   while (file.next()) {
     const bool has_next_line = ahead.next();
     Table table(file);
-    if (table.is_title()) continue;
-    const std::optional<Column> from = table.column_for("from", headings_of_senders);
-    const std::optional<Column> to = table.column_for("to", headings_of_receivers);
-    if (from && to) return read_pings(file, table, *from, *to);
-    if (table.is_json()) return {};
-    if (!has_next_line || !has_only_names(ahead)) return read_matrix(file, table);
+    if (!table.is_title()) {
+      const std::optional<Column> from = table.column_for("from", headings_of_senders);
+      const std::optional<Column> to = table.column_for("to", headings_of_receivers);
+      if (from && to) return read_pings(file, table, *from, *to, unit_of_title);
+      if (table.is_json()) return {};
+      if (!has_next_line || !has_only_names(ahead)) return read_matrix(file, table, unit_of_title);
+    }
+    if (unit_of_title.empty()) unit_of_title = unit_in_words(std::string(file.line()));
   }
   return {};
 }

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t max_columns = 10'000;
 constexpr std::size_t max_lines_of_row = 100;
-constexpr std::size_t whole_row = ~std::size_t{0};
+constexpr std::string_view whole_row = "a whole row";
 
 char separator_of(std::string_view line) {
   std::vector<std::string> cells;
@@ -50,8 +50,9 @@ Table::Table(RecordingLines& file, std::string_view headings) : file_(file) {
     add_members(*object, "");
     return;
   }
-  if (headings.empty()) separator_ = separator_of(file.line());
-  split_cells(headings.empty() ? file.line() : headings, separator_, cells_);
+  separator_ = separator_of(file.line());
+  headings.empty() ? split_cells(file.line(), separator_, cells_)
+                   : split_cells(headings, ',', cells_);
   while (!cells_.empty() && cells_.back().empty()) cells_.pop_back();
   cells_.resize(std::min(cells_.size(), max_columns));
   for (const std::string& each : cells_) add_heading(each);
@@ -107,7 +108,7 @@ void Table::add_members(const Value& object, const std::string& prefix) {
       auto found = places_.find(name);
       if (found == places_.end()) found = places_.find(plain_heading(name));
       if (found != places_.end() && found->second < cells_.size()) {
-        cells_[found->second] = member.text;
+        cells_[found->second] = member.children.empty() ? member.text : to_json(member);
       } else if (!is_log_) {
         file_.skip_column(name);
       }
@@ -126,7 +127,7 @@ bool Table::read_object() {
   }
   if (is_log_) {
     ++skipped_lines_;
-  } else if (reported_.emplace(whole_row, "").second) {
+  } else if (reported_.emplace(whole_row).second) {
     file_.problems().add(ErrorCode::syntax, file_.at(),
                          "the line is no JSON object, unlike those before it");
   }
@@ -138,9 +139,10 @@ bool Table::is_comment() {
   const std::string_view line = file_.line().substr(file_.line().find_first_not_of(" \t"));
   if (!line.starts_with('#')) return false;
   const std::string_view first = cells_.front();
-  if (line.starts_with("# ") || first == "#") return true;
-  if (allows_hash_ || first == "#N/A" || first.ends_with('!') || first.ends_with('?')) return false;
-  if (cells_.size() >= headings_.size())
+  const bool may_be_cell =
+      allows_hash_ || first == "#N/A" || first.ends_with('!') || first.ends_with('?');
+  if (may_be_cell && !line.starts_with("# ") && first != "#") return false;
+  if (cells_.size() >= std::max<std::size_t>(headings_.size(), line.starts_with("# ") ? 2 : 1))
     file_.note("rows_commented_out", "left out the rows of ", " that begin with #");
   return true;
 }
@@ -159,11 +161,12 @@ bool Table::read_cells() {
   if (is_closed && is_blank(cells_)) return false;
   while (cells_.size() > headings_.size() && cells_.back().empty()) cells_.pop_back();
   if (is_closed && cells_.size() == headings_.size()) return true;
-  if (reported_.emplace(whole_row, "").second) {
-    file_.problems().add(ErrorCode::syntax, first_line,
-                         !is_closed ? "a quote is not closed"
-                                    : formatted("the line has {} fields, the header {}",
-                                                cells_.size(), headings_.size()));
+  if (reported_.emplace(whole_row).second) {
+    file_.problems().add(
+        ErrorCode::syntax, first_line,
+        !is_closed
+            ? formatted("a quote is not closed within {} lines", max_lines_of_row)
+            : formatted("the line has {} fields, the header {}", cells_.size(), headings_.size()));
   }
   return false;
 }
@@ -232,7 +235,7 @@ Position Table::at(std::size_t index) const {
 }
 
 void Table::wrong(std::size_t index, std::string_view expected) {
-  if (!reported_.emplace(index, expected).second) return;
+  if (!reported_.emplace(expected).second) return;
   constexpr std::size_t longest_quote = 60;
   file_.problems().add(ErrorCode::wrong_value, at(index),
                        formatted("{} is {}; expected {}", in_quotes(headings_[index]),

@@ -59,7 +59,7 @@ class Table {
   // measurements may be private, so they show only numbers and times, and nothing without those.
   std::string first_rows();
   Position at(std::size_t index) const;
-  // Reports the present cell, unless its column has had this mistake before.
+  // Reports the present cell, unless the table has had this mistake before.
   void wrong(std::size_t index, std::string_view expected);
 
  private:
@@ -80,7 +80,7 @@ class Table {
   std::vector<std::string> plain_headings_;
   std::map<std::string, std::size_t> places_;  // A key is a heading, as written or plain.
   std::vector<std::string> cells_;
-  std::set<std::pair<std::size_t, std::string>> reported_;
+  std::set<std::string> reported_;  // These were expected in vain.
 };
 
 }  // namespace ballast

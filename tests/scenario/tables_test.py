@@ -205,3 +205,101 @@ def test_named_columns_do_not_open_a_way_out_of_the_folder(folder):
     (folder / "inner/link.csv").symlink_to("../private.csv")
     done = simulator.ballast("validate", "inner/s.json", "--json", code=65)
     assert json.loads(done.stdout)["files"][0]["errors"][0]["code"] == "not_allowed"
+
+
+def notes(folder):
+    return [each["code"] for each in json.loads((folder / "out/summary.json").read_text())["notes"]]
+
+
+def nginx(fields):
+    return "".join(f'10.0.0.9 - - [31/Jan/2025:12:00:0{second} +0000] "GET /a HTTP/1.1" 200 6 '
+                   f'"-" "curl" {fields}\n' for second in range(2))
+
+
+def caddy(duration, **headers):
+    return {"ts": EPOCH_MS / 1000, "msg": "handled request", "status": 200, "duration": duration,
+            "request": {"uri": "/a", "host": "shop"}, "resp_headers": headers}
+
+
+JMETER = "timeStamp,elapsed,label,responseCode,responseMessage,threadName\n"
+
+
+@pytest.mark.needs("proxies")
+@pytest.mark.parametrize("text, name, services", [
+    (nginx("18.400"), "r.txt#service=:ms", [18_400] * 2),
+    (nginx("18.4"), "r.txt#service=:ms", [18_400] * 2),
+    (lines_of([caddy(58)]), "r.txt#service=:ms", [58_000]),
+    (lines_of([caddy(0.0001), caddy(0.05, Via=["1.1 Caddy"])]), "r.txt", [50_000]),
+    (lines_of([caddy(0.0001), caddy(0.05, Via=["1.1 Caddy"])]), "r.txt#key=request.host", [50_000]),
+    (JMETER + "".join(f"{EPOCH_MS + at},{took},{label},200,OK,t1\n" for at, took, label in [
+        (0, 100, "home"), (0, 50, "home-0"), (50, 50, "home-1"), (200, 7, "home-2")]),
+     "r.txt", [100_000, 7000]),
+    (lines_of([{"time": iso(0), "path": "/a", "duration_ms": 250, "db": {"duration_ms": 3},
+                "call": {"url": "/b", "duration_ms": 4}}]), "r.txt", [250_000])], ids=range(7))
+def test_a_service_time_is_that_of_the_request_at_its_server(text, name, services, folder):
+    assert [service for _, service, _ in played(folder, text, name)] == services
+
+
+@pytest.mark.needs("proxies")
+@pytest.mark.parametrize("text, words", [
+    (nginx("0.054 0.054 0.001"), "formats"), (lines_of([caddy(58)]), "#service=:ms"),
+    ('{"at": NaN}\n{"at": "1s"}\n', "above the headings"),
+    ("0s,4ms\nat,service\n1s,4ms\n", "above the headings")], ids=range(4))
+def test_a_doubtful_file_is_refused(text, words, folder):
+    [error] = errors(folder, text)
+    assert words in error["message"]
+
+
+@pytest.mark.parametrize("text, note", [
+    (f"1,5,a,200,OK,t1\n{JMETER}{EPOCH_MS},5,a,200,OK,t1\n", "log_lines_skipped"),
+    ("key,at,service\n# general,0s,1ms\nbob,1s,1ms\n", "rows_commented_out")], ids=range(2))
+def test_no_row_is_left_out_in_silence(text, note, folder):
+    assert len(played(folder, text)) == 1
+    assert note in notes(folder)
+
+
+def delay_between_zones(folder, text, code=(0, 2)):
+    (folder / "r.csv").write_text(text)
+    (folder / "s.json").write_text(json.dumps({
+        "duration": "1ms", "nodes": {"e": {"algorithm": "endpoint", "count": 2}},
+        "network": {"round_trips": "r.csv",
+                    "zones": [{"name": "east", "nodes": [1]}, {"name": "west", "nodes": [2]}]}}))
+    simulator.ballast("run", "s.json", "--trace", "none", "--out", "out", code=code)
+    if code != 65:
+        network = json.loads((folder / "out/scenario.resolved.json").read_text())["network"]
+        return network["zone_latency"][-1]["latency"]
+
+
+@pytest.mark.parametrize("beginning, number", [
+    ("avg_us", 62_000), ("from/to (µs)", 62_000), ("RTT (US)", 62_000), ("seconds", 0.062),
+    ("Round trips in microseconds\nfrom", 62_000), ("Latency in the US\nregion(s)", 62),
+    ("US", 62)])
+def test_a_matrix_has_the_unit_that_it_names(beginning, number, folder):
+    assert delay_between_zones(folder, f"{beginning},east,west\neast,,{number}\n") == "31ms"
+
+
+def test_pings_may_have_a_column_of_units_but_no_empty_zone(folder):
+    assert delay_between_zones(folder, "from,to,rtt,unit\neast,west,62000,us\n") == "31ms"
+    delay_between_zones(folder, "from,to,rtt\neast,west,200\n,west,60\n", code=65)
+
+
+def fitted(folder, text, code=(0, 2)):
+    (folder / "m.csv").write_text(text)
+    (folder / "s.json").write_text(json.dumps({
+        "nodes": {"e": {"algorithm": "endpoint", "config": {"service": "1ms"}}},
+        "workload": {"arrivals": {"poisson": "10/s"}}}))
+    return simulator.ballast("fit", "s.json", "m.csv", "--requests", "100", "--json", code=code)
+
+
+@pytest.mark.parametrize("text", [
+    "Load test, March\nLoad (req/s),P95 (ms),Failed (%)\n100,18.4,0.5\n",
+    "load [/ms];p95_us;failed %\n0,1;18400;0,5\n"])
+def test_the_headings_of_fit_give_units(text, folder):
+    clean = fitted(folder, "load,p95,failed\n100/s,18.4ms,0.5%\n").stdout
+    assert json.loads(fitted(folder, text).stdout)["points"] == json.loads(clean)["points"]
+
+
+def test_fit_names_what_it_leaves_out_and_each_mistake_once(folder):
+    assert "rows_commented_out" in fitted(folder, "load;p99_ms\n100;18\n#NV;19\n").stdout
+    done = fitted(folder, "load,p99_ms,remark\n" + "100,18,fine\n" * 5, code=65)
+    assert done.stdout.count("is no metric") == 1

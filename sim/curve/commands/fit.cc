@@ -136,7 +136,7 @@ class Fit {
                         formatted("{} cannot be fitted: {}", visible(options_.file), why));
     }
     pool_.emplace(jobs_or_default(jobs, {&scenario, 1}));
-    points_ = read_measurements(arguments.text("MEASURED"), options_);
+    points_ = read_measurements(arguments.text("MEASURED"), options_, notes_);
     if (!arguments.has("--free")) return;
     Problems none;
     const Value resolved = *parse_json(resolved_json(scenario), "", none);
@@ -228,6 +228,7 @@ class Fit {
             .method = "seeds " + seeds_.text(),
             .tables = {points, settings},
             .headline = joined(sentences, " "),
+            .notes = notes_,
             .warnings = warnings()};
   }
 
@@ -391,6 +392,7 @@ class Fit {
   std::optional<WorkerPool> pool_;  // Its size depends on the scenario.
   RunCounter counter_{"fitting"};
   std::vector<MeasuredPoint> points_;
+  std::vector<Note> notes_;  // on the measured file
   std::vector<FreeSetting> free_;
   std::vector<FittedParameter> fitted_;
   std::vector<FitError> errors_;

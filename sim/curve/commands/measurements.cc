@@ -1,6 +1,7 @@
 #include "sim/curve/commands/measurements.h"
 
 #include <algorithm>
+#include <set>
 
 #include "sim/base/measured.h"
 #include "sim/base/similar_names.h"
@@ -14,8 +15,30 @@ constexpr std::size_t max_measured_rows = 1'000;
 
 struct NamedHeading {
   std::string name;
-  std::string_view unit = {};
+  std::string unit = {};  // Bare numbers have this one: "ms", "%" or "/s", for example.
 };
+
+// Takes the unit off a heading such as "p99 (ms)", "p95_ms", "failed %" or "load [req/s]".
+NamedHeading split_off_unit(const std::string& heading) {
+  std::string text = lower(heading);
+  const bool is_bracketed = text.ends_with(')') || text.ends_with(']');
+  if (is_bracketed) text.pop_back();
+  if (!is_bracketed && text.ends_with('%')) text.insert(text.size() - 1, " ");
+  const std::size_t mark = text.find_last_of(is_bracketed ? "([" : "_ ");
+  if (mark == text.npos) return {lower(heading)};
+  std::string unit = text.substr(mark + 1);
+  if (unit.contains('/')) {
+    unit.erase(0, unit.find('/'));
+    if (unit_named(unit.substr(1)) == "s") unit = "/s";
+  } else if (unit == "rps" || unit == "qps") {
+    unit = "/s";
+  } else if (!unit_named(unit).empty()) {
+    unit = unit_named(unit);
+  } else if (unit != "%" && !is_bracketed) {
+    return {text};
+  }
+  return {text.substr(0, text.find_last_not_of("_ ", mark - 1) + 1), unit};
+}
 
 class MeasurementReader {
  public:
@@ -24,7 +47,21 @@ class MeasurementReader {
         scenario_(require_scenario(options)),
         metrics_(nameable_metrics(scenario_)),
         table_(table),
-        problems_(problems) {}
+        problems_(problems) {
+    for (const std::string& heading : table.headings()) {
+      const std::string name = split_off_unit(heading).name;
+      if (is_metric(name)) own_metrics_.push_back(name);
+    }
+  }
+
+  // A title may have commas too.
+  bool is_title(const RecordingLines& file) const {
+    const auto is_known = [&](const std::string& heading) {
+      const std::string name = split_off_unit(heading).name;
+      return is_load(name) || is_metric(name);
+    };
+    return !file.has_named_columns() && std::ranges::none_of(table_.headings(), is_known);
+  }
 
   bool check_header(RecordingLines& file) {
     file.allow_roles(roles());
@@ -35,7 +72,7 @@ class MeasurementReader {
                       "no column is called " + in_quotes(named->column));
     }
     for (std::size_t i = 0; i < table_.headings().size(); ++i) {
-      const NamedHeading heading = heading_at(i);
+      const NamedHeading heading = heading_at(i, file);
       if (std::ranges::contains(headings_, heading.name, &NamedHeading::name)) {
         problems_.add(ErrorCode::duplicate, table_.at(i),
                       "the column " + in_quotes(heading.name) + " appears twice");
@@ -44,11 +81,13 @@ class MeasurementReader {
     }
     if (std::ranges::none_of(headings_, is_load, &NamedHeading::name)) {
       problems_.add(ErrorCode::missing_key, table_.at(0),
-                    "no column is called \"clients\" or \"load\"");
+                    R"(no column is called "clients" or "load"; to use another, )" +
+                        file.advice_to_name("load=COLUMN"));
     }
     if (std::ranges::none_of(headings_, [&](const auto& each) { return is_metric(each.name); })) {
       problems_.add(ErrorCode::missing_key, table_.at(0),
-                    "no column holds a metric; expected " + one_of(metric_names()));
+                    formatted("no column holds a metric; expected {}; to use another, {}",
+                              one_of(metric_names()), file.advice_to_name("p99=COLUMN:ms")));
     }
     return problems_.empty();
   }
@@ -80,6 +119,9 @@ class MeasurementReader {
   std::vector<std::string_view> roles() const {
     std::vector<std::string_view> names = metric_names();
     names.append_range(std::array<std::string_view, 3>{"clients", "load", "predict"});
+    for (const std::string& name : own_metrics_) {
+      if (!std::ranges::contains(names, name)) names.push_back(name);
+    }
     return names;
   }
   static bool is_load(std::string_view name) { return name == "clients" || name == "load"; }
@@ -88,21 +130,32 @@ class MeasurementReader {
   }
 
   // The user may name the column of a metric or of the load. A setting keeps its spelling.
-  NamedHeading heading_at(std::size_t index) {
-    for (const std::string_view role : roles()) {
-      const std::string plain = plain_heading(role);
-      const std::string_view name = plain;
-      const std::optional<Column> column = table_.column_for(role, {&name, 1}, false);
-      if (column && column->index == index) return {std::string(role), column->unit};
-    }
+  NamedHeading heading_at(std::size_t index, const RecordingLines& file) {
     const std::string& heading = table_.headings()[index];
-    return {is_metric(lower(heading)) ? lower(heading) : heading};
+    const NamedHeading own = split_off_unit(heading);
+    for (const std::string_view role : roles()) {
+      const NamedColumn* const named = file.named(role);
+      const bool is_its_column =
+          named != nullptr && !named->column.empty()
+              ? table_.find(plain_heading(named->column)).value_or(Column{~index}).index == index
+              : plain_heading(own.name) == plain_heading(role);
+      if (!is_its_column) continue;
+      return {std::string(role), named != nullptr && !named->unit.empty() ? named->unit : own.unit};
+    }
+    return {heading};
+  }
+
+  // Returns the cell with the unit of its column, unless it has its own.
+  std::string quantity_at(std::size_t index) {
+    const std::string number = table_.number(index);
+    const bool is_bare = !parse_measured(number, "") && parse_measured(number, "ns");
+    return is_bare ? number + headings_[index].unit : number;
   }
 
   void read_cell(std::size_t index, MeasuredPoint& point) {
-    const auto& [name, unit] = headings_[index];
+    const std::string& name = headings_[index].name;
     if (is_load(name)) {
-      const std::optional<OfferedLoad> load = parse_load(table_.number(index), name == "clients");
+      const std::optional<OfferedLoad> load = parse_load(quantity_at(index), name == "clients");
       if (!load) return table_.wrong(index, load_form(name == "clients"));
       point.load = *load;
     } else if (name == "predict") {
@@ -110,9 +163,14 @@ class MeasurementReader {
       if (answer != "yes" && answer != "no") return table_.wrong(index, "yes or no");
       point.is_predicted = answer == "yes";
     } else if (const auto metric = find_metric(name, scenario_).metric) {
-      const std::optional<Duration> time = parse_measured(table_.number(index), unit);
-      std::optional<std::uint64_t> value = parse_bound(table_.number(index), metric->unit);
+      const std::optional<Duration> time = parse_measured(quantity_at(index), "");
+      std::optional<std::uint64_t> value = parse_bound(quantity_at(index), metric->unit);
       if (time && !value) value = parse_bound(to_text(*time), metric->unit);
+      if (!value && !time && metric->unit == MetricUnit::duration &&
+          headings_[index].unit.empty()) {
+        table_.duration({index}, name);  // This reports the cell, with advice on its unit.
+        return;
+      }
       if (!value || *value == 0)
         return table_.wrong(index, std::string(bound_form(metric->unit)) + ", above 0");
       point.metrics.push_back(*metric);
@@ -134,8 +192,8 @@ class MeasurementReader {
     const Loaded loaded = load(changed);
     const std::string why = loaded.scenario ? why_load_is_fixed(*loaded.scenario)
                                             : loaded.problems.sorted().front().sentence;
-    if (!why.empty()) {
-      point.settings.pop_back();
+    if (!why.empty()) point.settings.pop_back();
+    if (!why.empty() && failed_settings_.insert(cell.key).second) {
       problems_.add(ErrorCode::unknown_key, cell.at,
                     formatted("the column {} is no metric ({}), and as a setting it fails: {}",
                               in_quotes(cell.key), one_of(metric_names()), why),
@@ -150,23 +208,26 @@ class MeasurementReader {
   std::vector<Metric> metrics_;
   Table& table_;
   Problems& problems_;
+  std::vector<std::string> own_metrics_;  // The headings name these, such as p95.
   std::vector<NamedHeading> headings_;
+  std::set<std::string> failed_settings_;
 };
 
 }  // namespace
 
 std::vector<MeasuredPoint> read_measurements(const std::string& file,
-                                             const ScenarioOptions& options) {
+                                             const ScenarioOptions& options,
+                                             std::vector<Note>& notes) {
   const FileText content = read_file(file_without_columns(file));
   if (content.status != FileStatus::complete) throw content.to_error(file);
   Problems problems;
-  std::vector<Note> notes;
   RecordingLines lines(file, problems, notes, content.text);
   std::vector<MeasuredPoint> points;
   while (problems.empty() && lines.next()) {
     Table table(lines);
     if (table.is_title()) continue;
     MeasurementReader reader(options, table, problems);
+    if (reader.is_title(lines)) continue;
     for (const bool is_good = reader.check_header(lines);
          is_good && points.size() <= max_measured_rows && table.next();)
       points.push_back(reader.read_row());
@@ -175,7 +236,9 @@ std::vector<MeasuredPoint> read_measurements(const std::string& file,
   if (problems.empty() && (points.empty() || points.size() > max_measured_rows)) {
     problems.add(
         ErrorCode::wrong_value, {lines.at().source},
-        "expected a header and 1 to 1,000 rows, such as \"clients,throughput\" and \"100,19500\"");
+        R"(expected a header and 1 to 1,000 rows, such as "clients,throughput" and "100,19500"; )"
+        "for other headings, " +
+            lines.advice_to_name("load=COLUMN,p99=COLUMN:ms"));
   }
   if (!problems.empty()) throw problems.to_error();
   return points;

@@ -21,8 +21,9 @@ struct MeasuredPoint {
 };
 
 // `options` names the scenario whose settings and metrics the columns may name. Throws InputError
-// with every mistake and its place.
+// with every mistake and its place. Adds a note for each part of the file that is left out.
 std::vector<MeasuredPoint> read_measurements(const std::string& file,
-                                             const ScenarioOptions& options);
+                                             const ScenarioOptions& options,
+                                             std::vector<Note>& notes);
 
 }  // namespace ballast

@@ -10,19 +10,30 @@
 namespace ballast::logs {
 namespace {
 
-// {"upstream": {"addr": ...}} counts as upstream_addr.
-void read_members(const Value& object, LineFields& fields) {
+bool describes_request(const Value& object) {
+  return std::ranges::any_of(object.children, [](const Value& member) {
+    const Role role = field_named(member.key).role;
+    return role >= Role::status && role <= Role::client;
+  });
+}
+
+// {"upstream": {"addr": ...}} counts as upstream_addr. The members of a nested object count by
+// their own names only if it describes a request, and only for what the objects around it have not
+// said.
+void read_members(const Value& object, LineFields& fields, bool is_nested = false) {
   const auto has = [&](std::string_view key) { return object.find(key) != nullptr; };
   const bool is_of_envoy = has("start_time") && (has("upstream_host") || has("response_flags") ||
                                                  has("upstream_service_time"));
+  const LineFields outer = fields;
+  const bool has_own_names = !is_nested || describes_request(object);
   for (const Value& member : object.children) {
-    if (member.is(Value::Kind::object)) {
-      read_members(member, fields);
-    } else if (!member.is(Value::Kind::array)) {
-      const Field nested = field_named(object.key + "_" + member.key);
-      fields.set(nested.role != Role::none ? nested : field_named(member.key, is_of_envoy),
-                 member.text);
-    }
+    if (member.is(Value::Kind::object) || member.is(Value::Kind::array)) continue;
+    Field field = field_named(object.key + "_" + member.key);
+    if (field.role == Role::none && has_own_names) field = field_named(member.key, is_of_envoy);
+    if (!outer.has(field.role)) fields.set(field, member.text);
+  }
+  for (const Value& member : object.children) {
+    if (member.is(Value::Kind::object)) read_members(member, fields, /*is_nested=*/true);
   }
 }
 

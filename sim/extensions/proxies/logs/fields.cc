@@ -127,12 +127,12 @@ bool LineFields::set(Field field, std::string_view text) {
   return true;
 }
 
-// BYTES "REFERRER" "AGENT" FIELDS. nginx's fields without names are known by their form. The
-// request's time comes first, and the upstream's last.
+// BYTES "REFERRER" "AGENT" FIELDS. Without names, only the guide's layout is known: the request's
+// time and then the upstream's, in seconds with the three decimals that nginx gives them.
 bool LineFields::set_further_fields(std::string_view rest) {
   take_until(rest, ' ');
   for (int i = 0; i < 2 && rest.starts_with('"'); ++i) take_field(rest);
-  while (!rest.empty()) {
+  for (int times = 0; !rest.empty();) {
     const auto [name, value] = take_field(rest);
     const bool is_time = value.size() > 4 && value.find('.') == value.size() - 4;
     if (is_time && set({end}, value)) continue;  // $msec
@@ -140,8 +140,9 @@ bool LineFields::set_further_fields(std::string_view rest) {
       set({server}, value);
     } else if (!name.empty()) {
       if (const Field field = field_named(name); field.role != further) set(field, value);
-    } else if (is_time || value.ends_with("ms")) {
-      set({has(total) ? upstream : total, "s"}, value);
+    } else if (is_time || value.ends_with("ms") || (!unit_.empty() && value.contains('.'))) {
+      times += set({has(total) ? upstream : total, unit_.empty() ? "s" : unit_}, value);
+      has_unknown_times_ = times > 2;
     }
   }
   return true;
@@ -184,6 +185,7 @@ std::optional<LoggedRequest> LineFields::request() const {
   }
   add_times(out);
   out.is_own_answer = text(server) == "-" || text(server).starts_with('<');
+  out.has_unknown_times = has_unknown_times_;
   out.is_error = text(status).starts_with('5');
   out.backend = word(backend);
   out.server = word(server);

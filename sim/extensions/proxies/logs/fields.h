@@ -68,6 +68,7 @@ class LineFields {
   void add_times(LoggedRequest& out) const;
 
   std::string_view unit_;
+  bool has_unknown_times_ = false;
   std::array<Entry, static_cast<std::size_t>(Role::count)> entries_ = {};
 };
 
