@@ -172,12 +172,17 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
 void Balancer::on_request(const Request& request, Step<Balancer>& step) {
   now_ = step.monotonic();
   if (request.command.operation == Operation::administer && execute_command(request, step)) return;
+  if (may_accept() && unaccepted_.empty()) return accept(request, step.return_path(), step);
+  unaccepted_.emplace_back(request, step.return_path());
+}
+
+void Balancer::accept(const Request& request, ReturnPath path, Step<Balancer>& step) {
   if (autoscaler_) autoscaler_->integrate_load(in_flight_, now_);
   const Ticket ticket{first_ticket_.value + pending_.size()};
   PendingRequest& pending = pending_.push();
   pending.ticket = ticket;
   pending.request = request;
-  pending.path = step.return_path();
+  pending.path = path;
   pending.arrived_at = now_;
   ++in_flight_;
   const bool is_direct = config_.mode == balancing::Mode::direct;
@@ -411,6 +416,8 @@ void Balancer::finish_step(Step<Balancer>& step) {
   apply_health_changes(step);
   while (health_.take_marked_down_flag()) lose_attempts_of_all_requests(no_endpoint, step);
   if (!queue_.empty()) serve_queue(step);
+  for (; !unaccepted_.empty() && may_accept(); unaccepted_.pop_front())
+    accept(unaccepted_.front().first, unaccepted_.front().second, step);
   pop_ended_requests();
 }
 
@@ -552,7 +559,6 @@ void Balancer::retry_or_end(PendingRequest& pending, Ending ending, std::optiona
   // connections would look idle, and attract more requests.
   pending.counts_as_load = keeps_endpoint && !config_.connections;
   if (pending.counts_as_load) ++load_of(pending.bound_endpoint);
-  retries_as_load_ += pending.counts_as_load;
   step.set_timer({Timer::retry, pending.ticket.value},
                  config_.backoff ? retries_.backoff(pending.retries, step) : config_.turnaround);
 }

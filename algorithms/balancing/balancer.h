@@ -163,7 +163,7 @@ class Balancer : public WithMutants<Balancer> {
   void on_connection_error(const ConnectionError& error, Step<Balancer>& step);
 
   State state() const;
-  std::uint64_t queue_length() const { return queued_requests_; }
+  std::uint64_t queue_length() const { return queued_requests_ + unaccepted_.size(); }
   std::vector<NodeMetric> metrics(std::span<const NodeId> members) const;
 
  protected:
@@ -336,6 +336,8 @@ class Balancer : public WithMutants<Balancer> {
     Member& member = members_[endpoint];
     return member.up ? candidates_[member.candidate_index].active : member.load_while_down;
   }
+  bool may_accept() const { return config_.max_accepted == 0 || in_flight_ < config_.max_accepted; }
+  void accept(const Request& request, ReturnPath path, Step<Balancer>& step);
   // Sends the next attempt to the endpoint that the policy picks, or queues or rejects the request.
   void route(PendingRequest& pending, Step<Balancer>& step);
   void ask_for_load_reports(Step<Balancer>& step);
@@ -419,7 +421,7 @@ class Balancer : public WithMutants<Balancer> {
   std::deque<Ticket> queue_;
   std::uint64_t queued_requests_ = 0;
   std::uint64_t outstanding_attempts_ = 0;
-  std::uint64_t retries_as_load_ = 0;  // So many pending requests have counts_as_load.
+  std::deque<std::pair<Request, ReturnPath>> unaccepted_;  // These wait because of max_accepted.
   LongLivedConnections long_lived_connections_;
   // Idle connections have no entry here.
   HashMap<ConnectionId, ConnectionUsers> connection_users_;

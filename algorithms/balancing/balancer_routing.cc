@@ -123,8 +123,8 @@ std::uint32_t Balancer::reselect(const PendingRequest& pending, balancing::Pick 
 bool Balancer::is_full(std::uint32_t endpoint) {
   const std::vector<std::uint32_t>& limits = config_.max_connections;
   const std::uint32_t load = load_of(endpoint);
-  if (config_.total_connections > 0 &&
-      outstanding_attempts_ + retries_as_load_ >= config_.total_connections && load > 0)
+  if (config_.total_connections > 0 && outstanding_attempts_ >= config_.total_connections &&
+      load > 0)
     return true;
   if (limits.empty()) return false;
   const std::uint32_t limit = limits[limits.size() == 1 ? 0 : endpoint];
@@ -211,7 +211,6 @@ void Balancer::enqueue(PendingRequest& pending, std::uint32_t endpoint, Step<Bal
 }
 
 void Balancer::stop_waiting(PendingRequest& pending) {
-  retries_as_load_ -= pending.counts_as_load;
   if (std::exchange(pending.counts_as_load, false)) --load_of(pending.bound_endpoint);
   if (!std::exchange(pending.is_queued, false)) return;
   --queued_requests_;

@@ -71,6 +71,7 @@ std::string_view first_proxy_only_option(const BalancerConfig& config) {
       {"max_fails", config.max_fails > 0},
       {"max_connections", !config.max_connections.empty()},
       {"total_connections", config.total_connections > 0},
+      {"max_accepted", config.max_accepted > 0},
       {"observe", config.observe.has_value()},
       {"connections", config.connections.has_value()},
       {"max_in_flight", config.max_in_flight > 0},

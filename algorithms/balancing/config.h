@@ -101,6 +101,7 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
   std::uint32_t max_queue = 0;
   std::uint32_t total_connections = 0;
   std::optional<std::uint32_t> max_pending;
+  std::uint32_t max_accepted = 0;
   // Remembers the value of `like` after read() has cleared it.
   std::optional<Product> product;
 
@@ -387,7 +388,8 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
             "any: the policy picks again, and a hash moves on. anew: it picks as for a new "
             "request, so a hash keeps to its endpoint unless reselections moves it (Envoy). same: "
             "the same endpoint (HAProxy). redispatch: another "
-            "one than the last, under a hash only at the last retry (HAProxy's option). untried: "
+            "one than the last, under a hash only at the last retry, and never under map_hash "
+            "(HAProxy's option). untried: "
             "never the same endpoint twice (nginx).")
           .under("Retries")
           .only_if([](auto& c) { return c.retries > 0 || c.backups > 0 || c.hedge; },
@@ -419,6 +421,11 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
       field("total_connections", &BalancerConfig::total_connections,
             "The most requests at all endpoints together, but each may have one (Envoy's "
             "max_connections); 0: no limit. Further requests wait in the balancer.")
+          .under("Connections")
+          .limits_capacity(),
+      field("max_accepted", &BalancerConfig::max_accepted,
+            "The most requests that the balancer takes at once (maxconn of HAProxy's frontend); 0: "
+            "no limit. Further requests wait to be accepted, and no timeout runs for them.")
           .under("Connections")
           .limits_capacity(),
       field("max_pending", &BalancerConfig::max_pending,

@@ -61,14 +61,14 @@ void set_policy(const std::string& name, Value option, BalancerConfig& config, R
 void derive_defaults(Product product, const Value& given, BalancerConfig& config, Reader& r) {
   const auto is_unset = [&](std::string_view key) { return given.find(key) == nullptr; };
   const bool has_connect_timeout = config.connect_timeout > Duration{};
-  const bool derives_probe_connect_timeout = has_connect_timeout && config.probe_timeout &&
+  const bool derives_probe_connect_timeout = config.probe_timeout &&
                                              config.probe_interval > Duration{} &&
                                              is_unset("probe_connect_timeout");
   if (product == Product::envoy) {
     if (config.retries > 0 && is_unset("backoff")) config.backoff.emplace();
     if (config.backoff && !is_unset("backoff") && given.find("backoff")->find("max") == nullptr)
       config.backoff->max = std::min(config.backoff->base, Duration::max() / 10) * 10;
-    if (derives_probe_connect_timeout)
+    if (derives_probe_connect_timeout && has_connect_timeout)
       config.probe_connect_timeout = std::min(config.connect_timeout, *config.probe_timeout);
     return;
   }
@@ -80,8 +80,11 @@ void derive_defaults(Product product, const Value& given, BalancerConfig& config
       config.turnaround = has_connect_timeout ? std::min(1_s, config.connect_timeout) : 1_s;
     if (is_unset("queue_timeout") && has_connect_timeout)
       config.queue_timeout = config.connect_timeout;
-    if (derives_probe_connect_timeout)
-      config.probe_connect_timeout = std::min(config.connect_timeout, config.probe_interval);
+    if (derives_probe_connect_timeout) {
+      config.probe_connect_timeout = has_connect_timeout
+                                         ? std::min(config.connect_timeout, config.probe_interval)
+                                         : config.probe_interval;
+    }
     if (policy == "random" && product != Product::haproxy_3_4)
       set_policy("random_draws",
                  {.kind = Value::Kind::object,

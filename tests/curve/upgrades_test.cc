@@ -21,6 +21,7 @@ const std::map<std::string, std::string> examples = {
     {"balancer limiter.vegas.max", R"("limiter": {"vegas": {"max": 421}})"},
     {"balancer limiter.gradient.max", R"("limiter": {"gradient": {"max": 421}})"},
     {"balancer max_connections", R"("max_connections": [421, 423])"},
+    {"balancer max_accepted", R"("max_accepted": 421)"},
     {"balancer total_connections", R"("total_connections": 421)"},
     {"inference_server blocks", R"("blocks": 421)"},
     {"endpoint cache.keys", R"("cache": {"keys": 421})"},

@@ -167,7 +167,7 @@ UPSTREAM = "upstream app {{ {} server 10.0.0.1; }} server {{ {} }}"
      ["use_backend"]),
     (HAPROXY.replace("  option httpchk\n", "").replace("mode http", "mode http\n option httpchk"),
      ["http-check"]),
-    (HAPROXY.replace("option httpchk", "option tcp-check"), ["http-check"]),
+    (HAPROXY.replace("option httpchk", "option tcp-check"), []),
     (HAPROXY + " option redispatch 0\n", ["option redispatch"]),
     (HAPROXY.replace("weight 2", "fall 3 rise 2 maxqueue 0 minconn 0"), []),
     (HAPROXY.replace("weight 2", f"{UNKNOWN} secret"), [f"server {UNKNOWN}"]),

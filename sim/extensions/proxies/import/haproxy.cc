@@ -310,13 +310,7 @@ class Backend {
     if (is_tcp && limit < imported_clients)
       return draft_.ignore(line, "maxconn", "the model limits no long-lived connections");
     if (is_tcp) return draft_.note(line, Fate::harmless, "the scenario has fewer clients");
-    if (std::ranges::any_of(draft_.servers,
-                            [](const Server& each) { return each.max_connections > 0; })) {
-      return draft_.note(line, Fate::approximated,
-                         "requests beyond it wait in the queue, and not to be accepted");
-    }
-    draft_.take(line, "total_connections", std::to_string(limit));
-    draft_.set("queue_timeout", "null");
+    draft_.take(line, "max_accepted", std::to_string(limit));
   }
 
   // The model's servers answer a check with 200, or else with 503 and no body.
@@ -341,7 +335,7 @@ class Backend {
     Words words = option.words;
     for (const Directive* step : check_steps_) {
       if (step->words[0] == "http-check" && option.word(1) != "httpchk") {
-        draft_.ignore(*step, "http-check", "it needs option httpchk");
+        draft_.note(*step, Fate::harmless, "it has no effect without option httpchk");
         continue;
       }
       words.append_range(step->words);
@@ -384,11 +378,18 @@ class Backend {
       if (count > 1'000) draft_.note(*line, Fate::approximated, "at most 1,000");
     }
     if (const Directive* line = last_["option:redispatch"]) {
-      // The manual says that the interval 0 turns it off, but HAProxy 2.6 still redispatches.
       const bool is_off = line->words[0] == "no";
       draft_.take(*line, "retry_to", json_of(is_off ? "same" : "redispatch"));
-      if (!is_off && !line->word(2).empty() && line->word(2) != "-1")
+      // Without a hash, every retry is redispatched, whatever the interval.
+      const Directive* balance = last_["balance"];
+      const bool hashes = balance != nullptr && !balance->word(1).starts_with("random") &&
+                          !is_among(balance->word(1), "roundrobin static-rr leastconn first");
+      if (!is_off && line->word(2) == "0") {
+        draft_.ignore(*line, "option redispatch",
+                      "the manual says that 0 turns it off, but HAProxy 2.6 still redispatches");
+      } else if (!is_off && hashes && !line->word(2).empty() && line->word(2) != "-1") {
         draft_.ignore(*line, "option redispatch", "the model has only the default interval");
+      }
     }
     const Directive* line = last_["retry-on"];
     if (line == nullptr) return;

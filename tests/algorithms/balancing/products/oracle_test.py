@@ -66,6 +66,11 @@ RULES = [
             "kill"),
     case_of("haproxy: a map of hashes redispatches to the same server",
             "balance uri; option redispatch", "kill", victims=(1, 2, 3)),
+    case_of("haproxy: stuck requests fill the frontend",
+            f"{CHECK}; maxconn 10; retries 5; timeout connect 4s", "lose"),
+    case_of("haproxy: a check without timeout connect", "", "lose", weights=(1, 1),
+            text="global\nnbthread 1\nlisten pool\nmode http\nbind @0\ntimeout check 5s\n"
+                 "default-server check inter 500ms\nserver s1 @1\nserver s2 @2\n"),
     case_of("haproxy: maxqueue, hash", f"{HASH}; default-server maxconn 1 maxqueue 2", service=0.2),
     case_of("haproxy: maxqueue, leastconn",
             "balance leastconn; default-server maxconn 1 maxqueue 5; timeout queue 1s", "freeze",
