@@ -20,7 +20,9 @@ struct SharedLibrary {
   bool is_complete;
 };
 
+// NOLINTBEGIN(bugprone-macro-parentheses): the argument is a name that is declared.
 #define BALLAST_FUNCTION(name) \
   decltype(&::name) name = reinterpret_cast<decltype(&::name)>(find(#name))
+// NOLINTEND(bugprone-macro-parentheses)
 
 }  // namespace ballast::external

@@ -142,7 +142,7 @@ class ScenarioWriter {
   }
 
   // Ballast would fill in its placeholders, and a scenario has no way to escape them.
-  const std::string& literal(const std::string& text, const Service& service) {
+  std::string literal(const std::string& text, const Service& service) {
     static const Regex placeholder(
         R"((?:^|[^$])(\{(name|address|number|index)\}|\{(each|first|rest) ))");
     if (const auto found = placeholder.search(text))

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "sim/base/escape.h"
+#include "sim/base/sentence.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/host/control.h"
 #include "sim/extensions/programs/images/sha256.h"

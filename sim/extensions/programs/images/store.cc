@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <memory>
 
+#include "sim/base/sentence.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/scenario/read_file.h"
 

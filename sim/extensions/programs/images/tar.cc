@@ -44,17 +44,20 @@ struct Library : SharedLibrary {
 
 const Library& library() {
   static const Library loaded;
-  if (!loaded.is_complete)
-    throw ImageError{"needs libarchive; on Debian and Ubuntu: apt install libarchive13"};
   return loaded;
+}
+
+archive* new_archive() {
+  if (!library().is_complete)
+    throw ImageError{"needs libarchive; on Debian and Ubuntu: apt install libarchive13"};
+  return library().archive_read_new();
 }
 
 std::string text_or_empty(const char* text) { return text == nullptr ? "" : text; }
 
 }  // namespace
 
-ArchiveReader::ArchiveReader(Format format)
-    : archive_(library().archive_read_new()), buffer_(piece_size, '\0') {
+ArchiveReader::ArchiveReader(Format format) : archive_(new_archive()), buffer_(piece_size, '\0') {
   const Library& la = library();
   la.archive_read_support_filter_gzip(archive_);
   la.archive_read_support_filter_xz(archive_);

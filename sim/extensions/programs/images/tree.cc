@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <set>
 
+#include "sim/base/sentence.h"
 #include "sim/base/text.h"
 #include "sim/extensions/programs/images/tar.h"
 

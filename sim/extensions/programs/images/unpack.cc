@@ -11,6 +11,7 @@
 #include <set>
 
 #include "sim/base/cancellation.h"
+#include "sim/base/sentence.h"
 #include "sim/base/text.h"
 #include "sim/extensions/programs/images/sha256.h"
 #include "sim/scenario/read_file.h"

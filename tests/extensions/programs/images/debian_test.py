@@ -119,6 +119,7 @@ def test_three_commands_lead_from_compose_to_a_small_failure_that_anyone_replays
     shutil.copy(simulator.BALLAST, other / "ballast")
     subprocess.run(["chmod", "-R", "a+rwX", other], check=True)
     folder.chmod(0o755)
-    simulator.call("./ballast", "replay", "failure", cwd=other, code=1,
-                   user=65534 if os.geteuid() == 0 else None,
-                   env={"XDG_CACHE_HOME": str(other / "cache"), "HOME": str(other)})
+    replay = simulator.call("./ballast", "replay", "failure", cwd=other,
+                            user=65534 if os.geteuid() == 0 else None,
+                            env={"XDG_CACHE_HOME": str(other / "cache"), "HOME": str(other)})
+    assert "reproduced, bit for bit" in replay.stdout
