@@ -12,6 +12,13 @@ namespace {
 
 constexpr Ratio share_of_shrinking_budget{1, 4};
 
+// A pause after which the clock lags is a fault of that clock.
+FaultFamily family_of(const Fault& fault) {
+  const auto* pause = fault.action.get_if<Pause>();
+  return pause != nullptr && !pause->clock_jump ? FaultFamily::clock
+                                                : properties_of(fault.action).family;
+}
+
 struct RerunResult {
   std::optional<ExampleRun> other_bug;
   std::uint64_t work = 0;
@@ -41,7 +48,7 @@ RerunResult rerun(const FailureKind& kind, const std::vector<FaultFamily>& left_
 std::vector<FaultFamily> needs_of(const ShrinkResult& shrunk) {
   const Scenario& scenario = shrunk.scenario;
   std::set<FaultFamily> needs;
-  for (const Fault& each : scenario.faults) needs.insert(properties_of(each.action).family);
+  for (const Fault& each : scenario.faults) needs.insert(family_of(each));
   if (shrunk.outcome.counters.restarts == 0) {
     needs.erase(FaultFamily::restart);
   } else if (!needs.empty()) {
@@ -57,7 +64,7 @@ Scenario scenario_without(const std::vector<FaultFamily>& families, const Loaded
                           const ExampleRun& example) {
   Scenario scenario = loaded.cell_of(example.run).scenario_of(example.seed, example.variant);
   const std::size_t removed = std::erase_if(scenario.faults, [&](const Fault& each) {
-    return std::ranges::contains(families, properties_of(each.action).family);
+    return std::ranges::contains(families, family_of(each));
   });
   if (removed > 0) drop_orphans(scenario.faults);
   return scenario;

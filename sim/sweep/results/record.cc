@@ -70,10 +70,13 @@ bool shrink_failure(FailureKind& kind, const LoadedPlan& loaded, const Scenario&
         formatted(" ({}{})", to_text(shrunk.ended),
                   shrunk.ended == ShrinkEnd::interrupted ? "" : "; --shrink TIME gives it more");
   }
-  if (shrunk.is_complete()) {
-    // Only among random faults does chance decide the name of a missed write.
-    const Cause cause = cause_of(failing, recorded.outcome);
-    kind.symptom = failing.has_random_faults ? symptom_id(cause) : failure_id(cause);
+  // A budget of work ends at the same trial everywhere, and leaves at worst too many needs.
+  if (shrunk.is_complete() || (shrunk.reproduced && shrunk.ended != ShrinkEnd::interrupted &&
+                               !options.shrink_milliseconds)) {
+    // Only among random faults does chance decide how a wrong answer shows, and the shrunk run
+    // shows it in the simplest way.
+    kind.symptom = failing.has_random_faults ? symptom_id(cause_of(shrunk.scenario, shrunk.outcome))
+                                             : failure_id(cause_of(failing, recorded.outcome));
     kind.needs = needs_of(shrunk);
   }
   return true;
