@@ -112,6 +112,9 @@ void Balancer::answer_front_balancer(NodeId from, const Message& message, Step<B
     report.in_flight = in_flight_;
     step.send(from, report);
   } else if (const auto* cancel = std::get_if<Cancel>(&message)) {
+    std::erase_if(unaccepted_, [&](const Arrival& each) {
+      return each.request.id == cancel->request && each.path == ReturnPath{from, cancel->ticket};
+    });
     for (std::size_t i = 0; i < pending_.size(); ++i) {
       PendingRequest& pending = pending_[i];
       if (pending.ended || pending.path != ReturnPath{from, cancel->ticket}) continue;
@@ -172,17 +175,19 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
 void Balancer::on_request(const Request& request, Step<Balancer>& step) {
   now_ = step.monotonic();
   if (request.command.operation == Operation::administer && execute_command(request, step)) return;
-  if (may_accept() && unaccepted_.empty()) return accept(request, step.return_path(), step);
-  unaccepted_.emplace_back(request, step.return_path());
+  const Arrival arrival{request, step.return_path(), now_};
+  may_accept() && unaccepted_.empty() ? accept(arrival, step) : unaccepted_.push_back(arrival);
 }
 
-void Balancer::accept(const Request& request, ReturnPath path, Step<Balancer>& step) {
+void Balancer::accept(const Arrival& arrival, Step<Balancer>& step) {
+  const Request& request = arrival.request;
   if (autoscaler_) autoscaler_->integrate_load(in_flight_, now_);
   const Ticket ticket{first_ticket_.value + pending_.size()};
   PendingRequest& pending = pending_.push();
   pending.ticket = ticket;
   pending.request = request;
-  pending.path = path;
+  pending.path = arrival.path;
+  pending.waited_to_be_accepted = now_ - arrival.at;
   pending.arrived_at = now_;
   ++in_flight_;
   const bool is_direct = config_.mode == balancing::Mode::direct;
@@ -371,7 +376,7 @@ void Balancer::end_request(PendingRequest& pending, Ending ending, Step<Balancer
   step.observe(Ended{pending.ticket, pending.request.id, ending});
   if (ending == Ending::forwarded || ending == Ending::cancelled) return;
   SIM_ASSERT(good || pending.header.failure, "a request fails for a reason");
-  pending.header.held = now_ - pending.arrived_at;
+  pending.header.held = now_ - pending.arrived_at + pending.waited_to_be_accepted;
   step.reply(pending.request.id, good ? pending.response : failure_response(pending, ending),
              pending.path, pending.header);
 }
@@ -417,7 +422,7 @@ void Balancer::finish_step(Step<Balancer>& step) {
   while (health_.take_marked_down_flag()) lose_attempts_of_all_requests(no_endpoint, step);
   if (!queue_.empty()) serve_queue(step);
   for (; !unaccepted_.empty() && may_accept(); unaccepted_.pop_front())
-    accept(unaccepted_.front().first, unaccepted_.front().second, step);
+    accept(unaccepted_.front(), step);
   pop_ended_requests();
 }
 
@@ -465,7 +470,8 @@ void Balancer::send_attempt(PendingRequest& pending, const Request& request, std
   if (!config_.connections) ++load_of(endpoint);
   ++outstanding_attempts_;
   pending.header.failure = {};
-  if (pending.last_attempt_slot == no_attempt) pending.header.queued = now_ - pending.arrived_at;
+  if (pending.last_attempt_slot == no_attempt)
+    pending.header.queued = now_ - pending.arrived_at + pending.waited_to_be_accepted;
   members_[endpoint].queue_at_last_attempt = {members_[endpoint].queued, now_};
   const std::uint32_t slot = attempts_.acquire();
   Attempt& attempt =

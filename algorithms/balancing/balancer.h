@@ -166,6 +166,12 @@ class Balancer : public WithMutants<Balancer> {
   std::uint64_t queue_length() const { return queued_requests_ + unaccepted_.size(); }
   std::vector<NodeMetric> metrics(std::span<const NodeId> members) const;
 
+  struct Arrival {
+    Request request;
+    ReturnPath path;
+    Time at;
+  };
+
  protected:
   // Only metrics() reads these counters. The arrays are indexed by the first four values of
   // RetryOn; `refused` and `connect_timeout` both count as `connect`.
@@ -245,6 +251,7 @@ class Balancer : public WithMutants<Balancer> {
     std::uint32_t bound_endpoint = no_endpoint;
     // With the option `connections`, this selects one of the client's long-lived connections.
     std::uint32_t client_connection = 0;
+    Duration waited_to_be_accepted;
     bool is_queued = false;
     // A request that waits for a retry at the same endpoint still counts as load there.
     bool counts_as_load = false;
@@ -337,7 +344,7 @@ class Balancer : public WithMutants<Balancer> {
     return member.up ? candidates_[member.candidate_index].active : member.load_while_down;
   }
   bool may_accept() const { return config_.max_accepted == 0 || in_flight_ < config_.max_accepted; }
-  void accept(const Request& request, ReturnPath path, Step<Balancer>& step);
+  void accept(const Arrival& arrival, Step<Balancer>& step);
   // Sends the next attempt to the endpoint that the policy picks, or queues or rejects the request.
   void route(PendingRequest& pending, Step<Balancer>& step);
   void ask_for_load_reports(Step<Balancer>& step);
@@ -421,7 +428,7 @@ class Balancer : public WithMutants<Balancer> {
   std::deque<Ticket> queue_;
   std::uint64_t queued_requests_ = 0;
   std::uint64_t outstanding_attempts_ = 0;
-  std::deque<std::pair<Request, ReturnPath>> unaccepted_;  // These wait because of max_accepted.
+  std::deque<Arrival> unaccepted_;  // These wait because of max_accepted.
   LongLivedConnections long_lived_connections_;
   // Idle connections have no entry here.
   HashMap<ConnectionId, ConnectionUsers> connection_users_;

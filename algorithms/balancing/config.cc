@@ -159,6 +159,7 @@ Traits BalancerConfig::traits() const {
                     probe_connect_timeout || connections || keepalive > 0;
   if (max_connections.empty() != (total_connections == 0))
     traits.queueing_option = total_connections > 0 ? "total_connections" : "max_connections";
+  if (max_accepted > 0 && !limits_connections()) traits.queueing_option = "max_accepted";
   // A high threshold means panic even while most members are up.
   traits.ignores_health = probe_type == ProbeType::connect || probe_interval == Duration{} ||
                           Ratio{1, 2} < panic_threshold;
@@ -168,9 +169,9 @@ Traits BalancerConfig::traits() const {
   // and the wait for progress scale with the inactivity timeout, so it needs a cap.
   if (!picks_retries_freely() && !autoscale) {
     traits.inactivity_timeout = std::min(traits.longest_round_trip, max_product_inactivity_timeout);
-    traits.holds_places =
-        traits.longest_round_trip > traits.inactivity_timeout &&
-        (limits_connections() || max_in_flight > 0 || concurrency_limiter || breaker);
+    traits.holds_places = traits.longest_round_trip > traits.inactivity_timeout &&
+                          (limits_connections() || max_accepted > 0 || max_in_flight > 0 ||
+                           concurrency_limiter || breaker);
   }
   for (const TimeoutOption& each : timeouts({}))
     traits.longest_round_trip = std::min(traits.longest_round_trip, each.shortest_wait);

@@ -128,7 +128,7 @@ class Import(Case):
             "weights": [3, 1, 1, 1], "max_connections": [4, 0, 0, 0], "backups": 1,
             "disabled": [4], "max_accepted": 500})
         self.assertEqual(self.lines("ignored"), [19])
-        self.assertEqual(self.lines("approximated"), [2])
+        self.assertEqual(self.lines("approximated"), [])
         config = self.imported(HAPROXY, "--backend", "web shop", "--env", "PATIENCE",
                                PATIENCE="70000us")
         self.assertEqual(config["per_try_timeout"], "70ms")

@@ -178,9 +178,22 @@ UPSTREAM = "upstream app {{ {} server 10.0.0.1; }} server {{ {} }}"
      ["proxy_pass"]),
     (UPSTREAM.format("", "location / { include modules/a.conf; proxy_pass http://app; }"),
      ["include modules/a.conf"]),
+    (UPSTREAM.format("", "location / { rewrite ^ /b last; proxy_pass http://app; } location /b {}"),
+     ["rewrite"]),
+    (UPSTREAM.format("", "location / { error_page 503 /again; proxy_pass http://app; }"),
+     ["error_page"]),
+    (UPSTREAM.format("", "location / { error_page 503 /e; proxy_pass http://app; } location /e {}"),
+     []),
+    (UPSTREAM.format("", "location / { try_files $uri @a; limit_req zone=z; } "
+                         "location @a { proxy_pass http://app; }"), ["limit_req"]),
+    (UPSTREAM.format("keepalive_time 1s;", "listen 81 backlog=1; "
+                                           "location / { proxy_pass http://app; }"),
+     ["keepalive_time", "listen backlog"]),
+    (HAPROXY + " http-request redirect location http://b if { nbsrv lt 2 }\n", ["redirect"]),
+    (HAPROXY.replace("weight 2", "addr 10.9.9.9"), ["server addr"]),
     (json.dumps(with_cluster(type="ORIGINAL_DST")), ["clusters.type"]),
     (json.dumps(envoy(limit(), more_filters=[{"name": "envoy.filters.http.cors"}])), [])],
-    ids=range(13))
+    ids=range(20))
 def test_whether_a_directive_is_harmless_may_depend_on_others(text, names):
     assert [each["text"] for each in imported(text)[0]] == names
 

@@ -146,16 +146,16 @@ std::string ImageStore::text_of(const std::string& file) const {
 Pieces ImageStore::open_layer(const std::string& file) const {
   std::string name = within_store(file);
   if (links_.contains(name)) name = links_.at(name);
-  const ImageError missing{"lacks its layer " + in_quotes(file)};
+  const std::string missing = "lacks its layer " + in_quotes(file);
   std::shared_ptr<ArchiveReader> layer;
   if (std::error_code ignored; is_folder_) {
-    if (!fs::is_regular_file(fs::path(path_) / name, ignored)) throw missing;
+    if (!fs::is_regular_file(fs::path(path_) / name, ignored)) throw ImageError{missing};
     layer = std::make_shared<ArchiveReader>(stream, (fs::path(path_) / name).string());
   } else {
     const auto archive = std::make_shared<ArchiveReader>(tar, path_);
     std::optional<TarEntry> entry = archive->next();
     while (entry && within_store(entry->path) != name) entry = archive->next();
-    if (!entry) throw missing;
+    if (!entry) throw ImageError{missing};
     layer = std::make_shared<ArchiveReader>(stream, Pieces([archive] { return archive->read(); }));
   }
   layer->next();

@@ -183,15 +183,21 @@ class Backend {
   explicit Backend(Draft& draft) : draft_(draft) {}
 
   // Within a section, the steps of a check replace those that it inherits, and so also the request
-  // of an inherited option httpchk. HAProxy 2.6 then marks every server down.
+  // of an inherited option httpchk. Without a request of its own, HAProxy 2.6 marks every server
+  // down.
   void add_section(const Section& section) {
     const auto is_step = [](const Directive& line) { return line.words[0] == "http-check"; };
     const Directive* const inherited = last_["check"];
     if (std::ranges::any_of(section.lines, is_step)) check_steps_.clear();
     for (const Directive& line : section.lines) add(line);
     const auto step = std::ranges::find_if(section.lines, is_step);
-    if (step != section.lines.end() && inherited != nullptr && last_["check"] == inherited)
-      draft_.ignore(*step, "http-check", "it needs option httpchk in its own section");
+    const bool has_request = std::ranges::any_of(section.lines, [&](const Directive& line) {
+      return is_step(line) && line.word(1) == "send";
+    });
+    if (step != section.lines.end() && !has_request && inherited != nullptr &&
+        last_["check"] == inherited)
+      draft_.ignore(*step, "http-check",
+                    "it needs option httpchk or http-check send in its own section");
   }
 
   void add(const Directive& line) {
@@ -309,7 +315,7 @@ class Backend {
     const std::uint64_t limit = draft_.number(line, line.word(1));
     if (is_tcp && limit < imported_clients)
       return draft_.ignore(line, "maxconn", "the model limits no long-lived connections");
-    if (is_tcp) return draft_.note(line, Fate::harmless, "the scenario has fewer clients");
+    if (is_tcp) return draft_.note(line, Fate::harmless, "the scenario has no more clients");
     draft_.take(line, "max_accepted", std::to_string(limit));
   }
 
@@ -362,8 +368,10 @@ class Backend {
                 json_of(draft_.is_patroni ? "primary"
                         : only_connects   ? "connect"
                                           : "status"));
-    if (!draft_.is_patroni &&
-        (wants_primary || mentions("/replica /sync /async role:master role:slave")))
+    if (!draft_.is_patroni && (wants_primary || mentions("/replica /sync /async") ||
+                               std::ranges::any_of(words, [](const std::string& each) {
+                                 return each.contains("role:");
+                               })))
       draft_.ignore(
           option, "option " + option.word(1),
           "these servers have no roles, so all pass; a store and probe_type can model them");
@@ -654,8 +662,9 @@ void find_failover_rules(const std::vector<const Directive*>& lines, Draft& draf
           return std::ranges::contains(names, split(word + "(.", "!(").front());
         });
     if (looks_at_servers && line->words[0] == "acl") names.push_back(line->word(1));
-    if (looks_at_servers && line->words[0] == "use_backend")
-      draft.ignore(*line, "use_backend", "the model sends no request to another backend");
+    const std::string& action = line->words[line->words[0] == "http-request" && looks_at_servers];
+    if (looks_at_servers && is_among(action, "use_backend redirect"))
+      draft.ignore(*line, action, "the model sends no request to another backend");
   }
 }
 
@@ -700,7 +709,8 @@ void read_haproxy(std::string_view text, std::uint32_t source, Draft& draft) {
   const Section& entrance = entrance_of(section, sections, draft);
   Backend backend(draft);
   for (const Section* each : chain_of(section, sections)) backend.add_section(*each);
-  find_failover_rules(lines_of(entrance, sections), draft);
+  for (const Section* each : {&entrance, &section})
+    find_failover_rules(lines_of(*each, sections), draft);
   backend.finish(frontend_of(entrance, sections, draft));
   list_sections(sections, section, entrance, draft);
   draft.result.logged.servers = {names[*chosen]};

@@ -16,7 +16,7 @@ constexpr Rule rules_of_haproxy[] = {
      "option:httpclose default-server server server-template http-check:expect",
      "a setting of another backend, or one that is overridden"},
     {taken, "maxconn", "another limit holds"},
-    {taken, "timeout:client clitimeout", "in mode http, it does not run while a server works"},
+    {taken, "timeout:client clitimeout", "it ends no request that a server works on"},
     {harmless,
      "daemon master-worker mworker-max-reloads user group uid gid chroot pidfile nbthread "
      "thread-groups cpu-map noreuseport ulimit-n hard-stop-after insecure-fork-wanted "
@@ -63,9 +63,9 @@ constexpr Rule rules_of_haproxy[] = {
      "option:nolinger source server:source",
      "tunes sockets, but no timeout of a request"},
     {harmless,
-     "http-check:send http-check:connect http-check:comment http-check:send-state tcp-check "
-     "server:addr",
-     "says what a check sends, and where"},
+     "http-check:send http-check:connect http-check:comment http-check:send-state tcp-check",
+     "says what a check sends"},
+    {ignored, "server:addr http-check:connect:addr", "in the model, a check goes to its server"},
     {harmless, "spread-checks max-spread-checks", "moves the phase of checks, as each seed does"},
     {harmless, "server:resolvers server:resolve-* server:init-addr",
      "finds addresses, which do not change in a run"},

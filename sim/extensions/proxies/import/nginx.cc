@@ -198,6 +198,8 @@ void read_upstream_line(const Directive& line, bool reuses, Draft& draft) {
         line, name,
         std::to_string(std::min<std::uint64_t>(draft.number(line, line.word(1)), 1'000'000)));
     draft.note(line, Fate::approximated, "for each server");
+  } else if (name == "keepalive_time") {
+    draft.ignore(line, name, "in the model, only idleness ends a connection");
   } else if (name == "keepalive_timeout") {
     draft.take(line, name, json_of(draft.duration(line, line.word(1), second)));
   } else if (name == "keepalive_requests" && draft.number(line, line.word(1)) < 100) {
@@ -287,9 +289,14 @@ void read_workers(const Pass& pass, bool has_zone, Draft& draft) {
     if (each.words[0] == line.words[0]) line = each;
   }
   if (count == "auto") {
+    if (line.at.line > 0)
+      draft.note(line, Fate::approximated, "no limit, for the CPUs are unknown");
     return draft.note(*processes, Fate::approximated,
                       "the CPUs are unknown, so worker_connections sets no limit");
   }
+  if (const Block* files = pass.find("worker_rlimit_nofile");
+      files != nullptr && draft.number(*files, files->word(1)) < draft.number(line, line.word(1)))
+    draft.ignore(*files, "worker_rlimit_nofile", "the model's limit is worker_connections");
   const std::uint64_t workers = processes == nullptr ? 1 : draft.number(*processes, count, 1'000);
   limit_requests(line, workers * draft.number(line, line.word(1), 1'000'000) / 2, draft);
 }
@@ -364,6 +371,10 @@ void list_lines(const Block& block, Draft& draft) {
     const bool hides_errors = std::ranges::any_of(line.words, [](const std::string& word) {
       return word.starts_with('=') || word.starts_with('@');
     });
+    for (const std::string& word : line.words) {
+      if (name == "listen" && (word == "udp" || word.starts_with("backlog=")))
+        draft.ignore(line, "listen " + word.substr(0, word.find('=')), "the model lacks it");
+    }
     if (is_among(name, "if events")) {
       list_lines(line, draft);
     } else if (name == "error_page") {
@@ -372,6 +383,55 @@ void list_lines(const Block& block, Draft& draft) {
                                         : Rule{Fate::harmless, {}, "keeps the status"});
     } else {
       draft.inventory.list({line.at}, name, rule_for(nginx_rules(), line.words));
+    }
+  }
+}
+
+bool has_pass(const Block& block) {
+  return std::ranges::any_of(block.inside,
+                             [](const Block& each) { return each.words[0].ends_with("_pass"); });
+}
+
+// Returns the location with the longest prefix of the path, or null. Patterns are not tried.
+const Block* location_for(const std::string& path, const std::vector<const Block*>& locations) {
+  const Block* best = nullptr;
+  for (const Block* each : locations) {
+    const std::string& prefix = each->words.back();
+    if (each->word(1) == "=" ? path != prefix : !path.starts_with(prefix)) continue;
+    if (best == nullptr || prefix.size() > best->words.back().size()) best = each;
+  }
+  return best;
+}
+
+// The model has one location, and no way from one to another.
+void find_ways_between_locations(const Pass& pass, Draft& draft) {
+  const auto server = std::ranges::find_if(
+      pass.around, [](const Block* each) { return each->words[0] == "server"; });
+  if (server == pass.around.end()) return;
+  std::vector<const Block*> locations;
+  for (const Block& line : (*server)->inside) {
+    if (line.words[0] == "location") locations.push_back(&line);
+  }
+  for (const Block* block : pass.around) {
+    for (const Block& line : block->inside) {
+      if (line.words[0] == "rewrite" && locations.size() > 1 && !line.word(2).starts_with("http") &&
+          !is_among(line.word(3), "redirect permanent") &&
+          (line.word(3) != "break" || block == *server))
+        draft.ignore(line, "rewrite", "the request may then take another location");
+    }
+  }
+  for (const Block* line : pass.all("error_page")) {
+    const Block* target = location_for(line->words.back(), locations);
+    if (target != nullptr && has_pass(*target))
+      draft.ignore(*line, "error_page", "the model sends no second request for that page");
+  }
+  const std::string& own_name = pass.around.back()->words.back();
+  const auto leads_here = [&](const Block& line) { return line.words.back() == own_name; };
+  for (const Block* location : locations) {
+    if (!own_name.starts_with('@') || std::ranges::none_of(location->inside, leads_here)) continue;
+    for (const Block& line : location->inside) {
+      if (is_among(line.words[0], "limit_req limit_conn auth_request"))
+        draft.ignore(line, line.words[0], "it stands in a location that leads to this one");
     }
   }
 }
@@ -440,6 +500,7 @@ void read_nginx(const std::string& file, std::string_view text, std::uint32_t so
         {"assumed_route_defaults", "default timeouts: no proxy_pass names the upstream"});
   }
   read_pass(*pass, draft);
+  find_ways_between_locations(*pass, draft);
   read_limits(*pass, draft);
   read_workers(*pass, has_zone, draft);
   if (upstream == nullptr)

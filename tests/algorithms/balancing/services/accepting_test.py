@@ -1,0 +1,15 @@
+"""Requests beyond max_accepted wait before the balancer, and then meet its policy."""
+from service_runs import MS, Run, balancer, endpoint
+
+
+def test_ten_requests_pass_two_at_a_time_and_no_timeout_runs_for_those_that_wait():
+    run = Run({"lb": balancer("web", max_accepted=2, policy="round_robin", timeout="150ms"),
+               "web": endpoint("100ms", count=5)}, duration="3s",
+              workload={"clients": 10, "retry_after": None,
+                        "script": [{"at": "1s", "client": n + 1, "work": {}} for n in range(10)]})
+    returned = run.records("stated", "returned")
+    assert [each["fields"]["outcome"] for each in returned] == ["ok"] * 10
+    assert [(each["time"] - 1000 * MS) // (100 * MS) for each in returned] == [
+        1, 1, 2, 2, 3, 3, 4, 4, 5, 5]
+    picks = [each["fields"]["endpoint"] for each in run.records("stated", "routed")]
+    assert sorted(picks) == [2, 2, 3, 3, 4, 4, 5, 5, 6, 6]
