@@ -15,6 +15,16 @@ HERE = pathlib.Path(__file__).resolve().parent
 SECOND = 10**9
 # Debian's own Python has the libraries of Patroni.
 SYSTEM_PYTHON = "/usr/bin/python3"
+PROXY = """listen primary
+  bind :5432
+  timeout connect 1s
+  timeout client 30m
+  timeout server 30m
+  option httpchk GET /primary
+  default-server inter 1s fall 2 rise 1 on-marked-down shutdown-sessions
+  server a 10.0.0.1:5432 check port 8008
+  server b 10.0.0.2:5432 check port 8008
+"""
 SUPERVISOR = """import psutil, sys, time
 def wait_for(condition):
     while not condition(): time.sleep(0.01)
@@ -66,3 +76,30 @@ class Patroni(ServerCase):
         writes = [each["time"] for each in history if (each["type"], each["f"]) == ("ok", "write")]
         self.assertLess(min(writes), crash)
         self.assertGreater(max(writes), crash + failover)
+
+    def seconds_until_writes_end(self, scenario, store, *settings):
+        fault = {"at": "40s", "slow_disk": {"nodes": store, "flush": "13s"}}
+        self.ballast("run", scenario, "--out=out", "--allow-programs", "--set",
+                     f"faults=[{json.dumps(fault)}]", "--set=duration=85s", "--set=check=[]",
+                     *settings, code=(0, 2))
+        history = map(json.loads, (self.folder / "out/history.jsonl").read_text().splitlines())
+        return max(each["time"] for each in history
+                   if (each["type"], each["f"]) == ("ok", "write")) / SECOND - 40
+
+    @pytest.mark.needs_tool("psql", "--servers")
+    @pytest.mark.needs_tool("etcd", "--servers")
+    @pytest.mark.needs_tool("haproxy", "--servers")
+    def test_the_imported_model_steps_down_no_later_than_patroni_when_the_disk_of_etcd_is_slow(self):
+        self.command("new scenario postgres", 0)
+        text = (HERE / "patroni.json").read_text()
+        for setting, default in ("ttl", 30), ("loop_wait", 10), ("retry_timeout", 10):
+            text = re.sub(rf"{setting}: \d+", f"{setting}: {default}", text)
+        (self.folder / "patroni.json").write_text(text)
+        (self.folder / "haproxy.cfg").write_text(PROXY)
+        self.command("import haproxy.cfg --rate 4/s --out model.json", 0)
+        real = self.seconds_until_writes_end("patroni.json", "etcd")
+        model = self.seconds_until_writes_end("model.json", "store",
+                                              "--set=nodes.store.config.like=etcd")
+        print(f"\nthe last write succeeds after {real:.1f} s, and in the model after {model:.1f} s")
+        # The model errs on the early side; see results/accuracy.md.
+        self.assertTrue(5 < model <= real < 42, (real, model))
