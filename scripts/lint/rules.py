@@ -60,6 +60,7 @@ THIRD_PARTY = [
      "Boost.Graph stays in sim/kernel/routes.cc and sim/scenario/graphml.cc"),
     (r"yaml-cpp/", r"sim/scenario/yaml\.cc$", "yaml-cpp stays in sim/scenario/yaml.cc"),
     (r"re2/", r"sim/extensions/programs/regex\.cc$", "RE2 stays in programs/regex.cc"),
+    (r"ns3/", r"tests/bench/peers/", "ns-3 is only a peer in the benchmark"),
     (r"doctest/", r"tests/", "doctest stays in tests"),
     (r"(sys/.*|unistd\.h|fcntl\.h|fnmatch\.h|poll\.h|signal\.h|spawn\.h|csignal)$",
      r"(sim/cli|sim/command|sim/.*/commands|tests)/|sim/scenario/read_file\.cc$"

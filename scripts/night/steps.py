@@ -331,11 +331,12 @@ def oracles(night, job):
             BALLAST_ORACLE_TABLE=night.out / "oracles.md")
 
 
-@step(10 * MINUTE, programs=("bench",))
+@step(20 * MINUTE, programs=("bench",))
 def benchmarks(night, job):
     """every benchmark must run to its end; the log has the figures"""
     for source in sorted(pathlib.Path("tests/bench").glob("*.cc")):
         job.run(night.program(f"bench_{source.stem}"))
+    job.run("scripts/reports/speed", "--ballast", night.ballast, "--repeats", "1")
 
 
 @step(15 * MINUTE)
@@ -356,6 +357,13 @@ def servers(night, job):
     """the starters of real servers must repeat, and sweeps must expose their unsafe settings"""
     install(job, "--servers")
     pytest(job, night.ballast, "extensions/programs/servers/products_test.py")
+
+
+@step(20 * MINUTE)
+def images(night, job):
+    """servers must run from images of Debian 13 and of musl, and be imported from Compose"""
+    install(job, "--images")
+    pytest(job, night.ballast, "extensions/programs/images/debian_test.py")
 
 
 @step(3 * MINUTE)

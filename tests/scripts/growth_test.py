@@ -75,13 +75,11 @@ class Growth(simulator.Case):
         self.assertIn("memory_budget_spent", codes_of(self.summary()["reasons"]))
         self.megabytes(65, **world, budget={"megabytes": 20})
 
-    def test_each_scenario_of_the_script_is_valid(self):
-        script = runpy.run_path(str(simulator.ROOT / "scripts/reports/growth"))
-        for family in script["FAMILIES"].values():
-            for dimension in script["DIMENSIONS"].values():
-                if scenario := dimension(family, script["FACTOR"]):
-                    (self.folder / "s.json").write_text(json.dumps(scenario))
-                    simulator.ballast("validate", self.folder / "s.json")
+    def test_each_scenario_of_the_benchmark_is_valid(self):
+        for case in runpy.run_path(str(simulator.ROOT / "scripts/reports/speed_cases.py"))["CASES"]:
+            case.write(1, 10, self.folder)
+            if case.name != "access log" and not case.starter and not case.needs:
+                self.ballast("validate", "s.json", "--allow-programs")
 
     def test_a_large_state_is_sampled_unless_the_trace_is_full(self):
         pool = {"duration": "1s", "workload": LOAD, "nodes": {
