@@ -89,7 +89,7 @@ class Patroni(ServerCase):
     @pytest.mark.needs_tool("psql", "--servers")
     @pytest.mark.needs_tool("etcd", "--servers")
     @pytest.mark.needs_tool("haproxy", "--servers")
-    def test_the_imported_model_steps_down_no_later_than_patroni_when_the_disk_of_etcd_is_slow(self):
+    def test_with_a_slow_disk_of_etcd_the_imported_model_steps_down_no_later_than_patroni(self):
         self.command("new scenario postgres", 0)
         text = (HERE / "patroni.json").read_text()
         for setting, default in ("ttl", 30), ("loop_wait", 10), ("retry_timeout", 10):
