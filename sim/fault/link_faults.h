@@ -53,10 +53,12 @@ struct LinkLoss : LinkConditionFault<condition::Loss> {
   static constexpr FaultProperties properties{.phrase = "links of {} lost messages"};
 };
 struct LinkDuplicate : LinkConditionFault<condition::Duplicate> {
-  static constexpr FaultProperties properties{.ability = Ability::datagrams};
+  static constexpr FaultProperties properties{.family = FaultFamily::copies,
+                                              .ability = Ability::datagrams};
 };
 struct LinkReplay : LinkConditionFault<condition::Replay> {
-  static constexpr FaultProperties properties{.ability = Ability::datagrams};
+  static constexpr FaultProperties properties{.family = FaultFamily::copies,
+                                              .ability = Ability::datagrams};
 };
 using LinkReorder = LinkConditionFault<condition::Reorder>;
 using LinkCorrupt = LinkConditionFault<condition::Corrupt>;

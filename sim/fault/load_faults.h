@@ -35,7 +35,7 @@ struct DoubleSubmit {
   SecondServer to = SecondServer::next;
   std::string why_idle() const { return share.is_zero() ? "share is 0" : ""; }
   static constexpr std::string_view name = "double_submit";
-  static constexpr FaultProperties properties{.family = FaultFamily::load,
+  static constexpr FaultProperties properties{.family = FaultFamily::copies,
                                               .needs = FaultNeeds::clients};
   static constexpr std::string_view doc =
       "Clients send two copies of a request at once, with the same sequence number. A server that "

@@ -23,7 +23,7 @@ enum class FaultNeeds : std::uint8_t {
 
 // What a fault does to a system. A sweep tells failures apart by the families that they need. Under
 // `silence`, messages and nodes are only late or missing.
-BALLAST_ENUM(FaultFamily, silence, restart, disk, clock, load, command);
+BALLAST_ENUM(FaultFamily, silence, restart, disk, clock, load, command, copies);
 
 // Three more properties depend on a fault's options, so a kind that has them defines a function:
 //   - is_outside_fault_model() says whether it breaks the algorithms' assumptions about disks.

@@ -51,7 +51,7 @@ Scenario without_event_numbers(Scenario scenario, Duration delay) {
 
 // Among requests, that is the last update that had ended before the wrong answer was asked for.
 Time RunOutcome::subject_time() const {
-  if (evidence.event) return evidence.event->at;
+  if (evidence.event) return evidence.event->clash_at.value_or(evidence.event->at);
   if (evidence.stall) return evidence.stall->since;
   Time last_invocation;
   for (const ClientOperation& each : evidence.requests)

@@ -44,7 +44,8 @@ struct SuspectedDuplicate {
 struct SubjectEvent {
   std::string name;
   Time at;
-  std::string awaited = {};  // This event should have followed it. The name may be empty.
+  std::string awaited = {};           // This event should have followed it. The name may be empty.
+  std::optional<Time> clash_at = {};  // A hold may begin long before a second one makes it wrong.
 };
 
 struct ViolationEvidence {

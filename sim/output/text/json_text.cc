@@ -339,7 +339,7 @@ std::string records_text(std::string_view json, const Names& names, Detail detai
   for (const Value& record : value ? value->children : std::vector<Value>{}) {
     text += (text.empty() ? "" : ", ") + JsonWords{names, false, detail}.members(record);
   }
-  return cut_short(std::move(text), detail == Detail::full ? 600 : 160);
+  return cut_short(std::move(text), detail == Detail::full ? 300 : 160);
 }
 
 std::string message_text(std::string_view name, std::string_view json, const Names& names,

@@ -75,7 +75,8 @@ class OneHolderCheck final : public EventRunCheck {
     if (is_paused)
       sentence += Sentence("; {} was paused, and may act when it wakes up", first.since.node);
     report_clash(is_paused ? "paused_holder" : "two_holders", spec.from, sentence,
-                 {spec.from, first.since.at}, key, first.since, hold.since);
+                 {.name = spec.from, .at = first.since.at, .clash_at = hold.since.at}, key,
+                 first.since, hold.since);
   }
 
   // A follower may well say that it has stepped down, so only the holder's own event counts.

@@ -5,6 +5,7 @@
 
 #include "sim/base/cancellation.h"
 #include "sim/base/work_meter.h"
+#include "sim/history/history.h"
 #include "sim/scenario/cross_validation.h"
 
 namespace ballast {
@@ -54,6 +55,12 @@ std::vector<FaultFamily> needs_of(const ShrinkResult& shrunk) {
   } else if (!needs.empty()) {
     needs.insert(FaultFamily::restart);  // A full disk, too, may end a node.
   }
+  const auto is_copied = [](const MessageSpec& each) { return each.copy.has_value(); };
+  // Nearly any fault makes a client retry, which is a copy too.
+  const bool is_executed_twice = shrunk.outcome.violations.front().code ==
+                                 name_of(history::ObjectAnomaly::duplicate_execution);
+  if (is_executed_twice || std::ranges::any_of(scenario.network.messages, is_copied))
+    needs.insert(FaultFamily::copies);
   needs.erase(FaultFamily::silence);
   if (needs.empty() && !(scenario.faults.empty() && scenario.network.messages.empty()))
     return {FaultFamily::silence};
@@ -66,6 +73,7 @@ Scenario scenario_without(const std::vector<FaultFamily>& families, const Loaded
   const std::size_t removed = std::erase_if(scenario.faults, [&](const Fault& each) {
     return std::ranges::contains(families, family_of(each));
   });
+  if (std::ranges::contains(families, FaultFamily::copies)) scenario.network.duplicate = {};
   if (removed > 0) drop_orphans(scenario.faults);
   return scenario;
 }

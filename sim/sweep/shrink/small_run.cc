@@ -47,7 +47,8 @@ class SmallRun {
         timeout_(inactivity_timeout_of(base_)),
         reach_(timeout_ * reach_in_timeouts),
         start_(outcome_.workload_start),
-        subject_at_(outcome_.subject_time()) {
+        subject_at_(outcome_.evidence.event ? outcome_.evidence.event->at
+                                            : outcome_.subject_time()) {
     const Violation& violation = outcome_.violations.front();
     std::erase_if(base_.faults,
                   [&](const Fault& each) { return each.has_trigger() || each.at > violation.at; });

@@ -1,4 +1,5 @@
 """Three applications on real servers: a sweep passes each correct twin, and fails the broken."""
+import json
 import pathlib
 import shutil
 
@@ -43,3 +44,25 @@ class Applications(simulator.Case):
     def test_transfers_on_postgresql(self):
         self.sweep_twins("bank", "api")
         self.require_violation("assertion", promise="the total is conserved")
+
+
+@pytest.mark.parametrize("name, broken, line", [
+    pytest.param("app", [], "logged: accepted job",
+                 marks=pytest.mark.needs_tool("redis-server", "--servers")),
+    pytest.param("lease", ["--set=nodes.scheduler.config.twin=broken"],
+                 "logged: could not renew the lease",
+                 marks=pytest.mark.needs_tool("etcd", "--servers")),
+    pytest.param("bank", ["--set=nodes.api.config.twin=broken"], "logged: changed account",
+                 marks=pytest.mark.needs_tool("postgres", "--servers"))],
+    ids=["app", "lease", "bank"])
+def test_the_story_quotes_the_line_that_leads_to_the_cause(name, broken, line, folder):
+    shutil.copytree(HERE, folder, dirs_exist_ok=True)
+    if name == "app":
+        simulator.ballast("new", "scenario", "app")
+        source = folder / "app_jobs.py"
+        source.write_text(source.read_text().replace('redis("LINDEX", claimed, 0) or ', ""))
+    done = simulator.ballast("sweep", f"{name}.json", *broken, "--fail-fast", "--allow-programs",
+                             "--out=out", "--json", code=1)
+    [failure] = json.loads(done.stdout)["failures"]
+    story = json.loads((folder / "out" / failure["directory"] / "story.json").read_text())
+    assert line in json.dumps(story["steps"])

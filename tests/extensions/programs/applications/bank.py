@@ -43,6 +43,7 @@ class Api(http.server.BaseHTTPRequestHandler):
                 for account, change in sorted([(source, -10), (target, 10)]):
                     cursor.execute("UPDATE accounts SET balance = balance + %s WHERE id = %s",
                                    (change, account))
+                    sys.stdout.write(f"changed account {account} by {change}\n")
         except psycopg2.Error:
             self.send_response(503)
         else:

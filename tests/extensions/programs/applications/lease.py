@@ -46,6 +46,8 @@ def renew(lease, deadlines, resigned):
         sent_at = time.monotonic()
         if result := etcd("lease/keepalive", ID=lease).get("result"):
             deadlines.put(sent_at + SAFE_SECONDS if "TTL" in result else sent_at)
+        else:
+            print("could not renew the lease")
 
 
 def lead(lease, deadline):
