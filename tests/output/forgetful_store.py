@@ -21,6 +21,8 @@ for event in map(json.loads, sys.stdin):
                    {"do": "timer", "timer": "answer", "after": "5ms"}]
         if loses in LOSSES:
             effects.append({"do": "persist", "type": "Saved", "body": {"value": value}})
+        if "note" in options:
+            effects.append({"do": "persist", "type": "Note", "body": {"text": options["note"]}})
     elif event["timer"] == "compact":
         value = 0
         effects = [{"do": "persist", **LOSSES[loses]}] if loses in LOSSES else []

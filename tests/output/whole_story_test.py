@@ -16,10 +16,10 @@ READ = {"at": "200ms", "read": 0}
 
 
 class WholeStories(simulator.Case):
-    def claims(self, loses, reads=(READ,), front=None, **more):
+    def claims(self, loses, reads=(READ,), front=None, config=None, **more):
         """Returns the last sentence of each kind, with the members of its claim."""
         group = {"program": shlex.join([sys.executable, "-S", str(SOURCE)]),
-                 "config": {"loses": loses}}
+                 "config": {"loses": loses} | (config or {})}
         script = [{"at": "0s", "write": 7}, *reads]
         nodes = ({"front": front} if front else {}) | {"server": group}
         self.output = self.play({"duration": "1s", "nodes": nodes, "network": {"latency": "1ms"},
@@ -84,6 +84,15 @@ class WholeStories(simulator.Case):
         self.assertIn(self.story["notice"], self.output)
         self.assertEqual([each["time"] for each in told if each["clashes"]],
                          [6_000_000, 201_000_000])
+
+    def test_records_are_left_to_the_file_only_if_the_story_then_fits_on_a_screen(self):
+        for writes, is_in_terminal in (1, True), (7, False), (15, True):
+            others = [{"at": f"{20 * i}ms", "write": 7 + i} for i in range(1, writes)]
+            self.claims("state", reads=[*others, READ | {"at": "900ms"}],
+                        config={"note": "remark " * 50})
+            self.assertEqual(self.story["left_out"], 0)
+            self.assertEqual("remark" in self.output, is_in_terminal, writes)
+            self.assertIn("remark", (self.folder / "out/violation.md").read_text())
 
     @pytest.mark.needs("paxos")
     def test_a_folded_story_omits_nothing(self):

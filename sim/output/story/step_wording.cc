@@ -202,14 +202,13 @@ std::string StatementWriter::answer(const Statement& statement) const {
 // A restart tells the whole state. If it also tells changes, that state becomes the detail.
 StatementText StatementWriter::step(const Statement& step, Verbosity verbosity) const {
   if (step.kind == StatementKind::restarted && !step.shows_state) return {"started again"};
-  const std::string changed = verbosity == Verbosity::outline ? "" : changes(step);
+  auto [changed, detail] = changes(step, verbosity);
   std::vector<std::string> actions{trigger(*step.record, verbosity)};
-  std::string detail;
   if (step.kind == StatementKind::restarted && verbosity != Verbosity::complete &&
       !changed.empty()) {
     actions = {"started again"};
     if (const std::string state = state_text(step.record->json, names_); !state.empty())
-      detail = "Its state: " + state + ".";
+      detail = joined({detail, "Its state: " + state + "."}, " ");
   }
   if (!step.ticks.empty()) actions.front() += " " + with_commas(step.ticks.size() + 1) + " times";
   for (const TraceRecord* effect : step.effects) {
@@ -237,7 +236,7 @@ std::string StatementWriter::trigger(const TraceRecord& start, Verbosity verbosi
                                      : "handled the timer " + in_quotes(start.name);
   if (start.name == synced_message) return "returned from fsync";
   const std::string message =
-      verbosity == Verbosity::terse && !start.request
+      (verbosity == Verbosity::terse || verbosity == Verbosity::bare) && !start.request
           ? start.name
           : message_text(start.name, start.json, names_,
                          verbosity == Verbosity::complete ? Detail::full : Detail::brief);
@@ -258,20 +257,24 @@ std::string StatementWriter::occasion(const Statement& statement, Verbosity verb
 }
 
 // For a restart, the state is compared with the last one before the crash.
-std::string StatementWriter::changes(const Statement& step) const {
+StatementText StatementWriter::changes(const Statement& step, Verbosity verbosity) const {
   const TraceRecord& start = *step.record;
-  if (names_.is_client(start.node)) return {};
-  const auto is_vote = [](const TraceRecord* each) {
-    return each->fact && each->fact->kind().is_vote;
-  };
-  std::string written = std::ranges::any_of(step.effects, is_vote) ? "wrote nothing" : "";
+  if (verbosity == Verbosity::outline || names_.is_client(start.node)) return {};
+  const TraceRecord& last = step.ticks.empty() ? start : *step.ticks.back();
+  const std::string changed = state_change(start.state, last.state_after, names_);
+  std::string written;
   for (const TraceRecord* write : step.effects) {
     if (write->what != OccurrenceKind::persisted) continue;
     written = (write->replaces_journal ? "replaced the journal by " : "wrote ") +
               records_text(write->json, names_, Detail::full);
   }
-  const TraceRecord& last = step.ticks.empty() ? start : *step.ticks.back();
-  return joined({state_change(start.state, last.state_after, names_), written}, "; ");
+  if (verbosity == Verbosity::bare && !changed.empty() && !written.empty())
+    return {changed, "It " + written + "."};
+  const auto is_vote = [](const TraceRecord* each) {
+    return each->fact && each->fact->kind().is_vote;
+  };
+  if (written.empty() && std::ranges::any_of(step.effects, is_vote)) written = "wrote nothing";
+  return {joined({changed, written}, "; ")};
 }
 
 // Unless all messages are wanted, this tells those that were lost at random, and those that were

@@ -10,10 +10,11 @@ namespace ballast {
 
 // Says how much of a step is told.
 //   outline   It has the message with its fields, and no changes.
+//   bare      It is terse, and if the state has changed, the records written are only a detail.
 //   terse     It has the name of the message, and the changes.
 //   usual     It has the message with its fields, and the changes.
 //   complete  It also has all that the step has sent.
-enum class Verbosity : std::uint8_t { outline, terse, usual, complete };
+enum class Verbosity : std::uint8_t { outline, bare, terse, usual, complete };
 
 struct StatementText {
   // The node of the statement's record is the subject of this clause: "was killed". Without a
@@ -40,7 +41,7 @@ class StatementWriter {
   StatementText step(const Statement& step, Verbosity verbosity) const;
   std::string trigger(const TraceRecord& start, Verbosity verbosity) const;
   std::string occasion(const Statement& statement, Verbosity verbosity) const;
-  std::string changes(const Statement& step) const;
+  StatementText changes(const Statement& step, Verbosity verbosity) const;
   std::string messages(const Statement& step, Verbosity verbosity) const;
 
   const Scenario& scenario_;

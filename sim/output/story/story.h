@@ -85,6 +85,7 @@ struct Story {
   bool outline_suffices = false;
   // Tells what happened, oldest first.
   std::vector<StoryStep> steps;
+  bool is_bare = false;  // The steps have Verbosity::bare, to fit on one screen.
   std::vector<std::string> final_states;
   // For a stall: where the threads of the programs and real servers wait at the end, as lines.
   std::string stacks;
@@ -124,6 +125,11 @@ std::string violation_md(const Scenario& scenario, const Story& story, std::stri
 
 // Returns the violation and its numbered steps as lines for a terminal.
 std::vector<std::string> in_short(const Story& story);
+
+// These take the lines of in_short(). The first says whether they fit on one screen of a terminal,
+// and the second returns the index from which on they take at most `lines` of it.
+bool fits_screen(const std::vector<std::string>& sentences);
+std::size_t first_that_fits(const std::vector<std::string>& sentences, std::size_t lines);
 
 // Writes the story as the JSON object that story.json and the page hold.
 void write_json(JsonWriter& w, const Story& story);

@@ -43,7 +43,8 @@ class StoryWriter {
         words_(scenario, log, outcome),
         quick_succession_(quick_succession(scenario)) {}
 
-  Story write() const {
+  // `verbosity` is that of the steps which the violation does not name.
+  Story write(Verbosity verbosity) const {
     const Violation& violation = outcome_.violations.front();
     const PropertyText property = property_text(violation.property);
     Story story;
@@ -72,7 +73,8 @@ class StoryWriter {
     story.outline = outline();
     story.outline_suffices = selection_.outline_suffices;
     for (const StorySelection::Paragraph& each : selection_.paragraphs)
-      story.steps.push_back(step_of(each));
+      story.steps.push_back(step_of(each, verbosity));
+    story.is_bare = verbosity == Verbosity::bare;
     story.final_states = final_states();
     for (const Statement& each : selection_.statements) story.rows.push_back(row_of(each));
     story.step = step_of_violation();
@@ -152,15 +154,15 @@ class StoryWriter {
 
   // In a folded story, nodes that did exactly the same in quick succession share a sentence. The
   // order of each node's own sentences must stay as it is.
-  StoryStep step_of(const StorySelection::Paragraph& paragraph) const {
+  StoryStep step_of(const StorySelection::Paragraph& paragraph, Verbosity verbosity) const {
     StoryStep sentences;
     std::vector<std::vector<NodeId>> subjects;
     std::map<NodeId, std::size_t> first_free;
     for (const StorySelection::Line& line : paragraph) {
       const Statement& first = selection_.statements[line.front()];
-      const bool is_terse = selection_.is_folded && first.is_step() && !first.is_witness;
+      const bool may_shorten = first.is_step() && !first.is_witness;
       StepSentence sentence =
-          sentence_of(selection_.statements, line, is_terse ? Verbosity::terse : Verbosity::usual);
+          sentence_of(selection_.statements, line, may_shorten ? verbosity : Verbosity::usual);
       const TraceRecord* record = first.record;
       const bool may_share =
           selection_.is_folded && sentence.claim == StatementKind::step && !sentence.is_witness;
@@ -227,7 +229,12 @@ class StoryWriter {
 
 Story story_in_words(const StorySelection& selection, const Scenario& scenario, const EventLog& log,
                      const RunOutcome& outcome) {
-  return StoryWriter(selection, scenario, log, outcome).write();
+  const StoryWriter writer(selection, scenario, log, outcome);
+  Story story = writer.write(selection.is_folded ? Verbosity::terse : Verbosity::usual);
+  if (fits_screen(in_short(story))) return story;
+  // All steps in fewer words tell more than the last steps in full.
+  Story bare = writer.write(Verbosity::bare);
+  return fits_screen(in_short(bare)) ? std::move(bare) : std::move(story);
 }
 
 }  // namespace ballast

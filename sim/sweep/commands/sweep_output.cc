@@ -8,6 +8,7 @@
 #include "sim/measure/metric.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/files/statistics.h"
+#include "sim/output/story/story.h"
 #include "sim/output/tallies.h"
 #include "sim/sweep/commands/github.h"
 #include "sim/sweep/results/files.h"
@@ -88,17 +89,6 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
   return lines;
 }
 
-// Returns the index from which on the sentences take at most so many lines of a terminal.
-std::size_t first_that_fits(const std::vector<std::string>& sentences, std::size_t lines) {
-  constexpr std::size_t letters_per_line = 92;
-  std::size_t first = sentences.size();
-  for (std::size_t used = 0; first > 0; --first) {
-    used += sentences[first - 1].size() / letters_per_line + 1;
-    if (used > lines) break;
-  }
-  return first;
-}
-
 std::vector<ResultLine> failure_lines(const SweepResult& result, const std::string& result_path,
                                       const std::string& consent_flags) {
   const SweepPlan& plan = result.plan();
@@ -119,8 +109,8 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
     if (!kind.shrunk_schedule.empty())
       add_line("  smallest schedule found: " + kind.shrunk_schedule);
     // The story begins with the sentence above. Of a long one, only the end is shown.
-    constexpr std::size_t max_story_lines = 45, last_story_lines = 20;
-    const bool is_long = first_that_fits(kind.story, max_story_lines) > 1;
+    constexpr std::size_t last_story_lines = 20;
+    const bool is_long = !fits_screen(kind.story);
     if (is_long) {
       add_verbatim_line(formatted("the whole story: {}/{}/violation.md; it ends:",
                                   visible(result_path), failure_folder(kind)));
