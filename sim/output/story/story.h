@@ -4,6 +4,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -126,10 +127,10 @@ std::string violation_md(const Scenario& scenario, const Story& story, std::stri
 // Returns the violation and its numbered steps as lines for a terminal.
 std::vector<std::string> in_short(const Story& story);
 
-// These take the lines of in_short(). The first says whether they fit on one screen of a terminal,
-// and the second returns the index from which on they take at most `lines` of it.
-bool fits_screen(const std::vector<std::string>& sentences);
-std::size_t first_that_fits(const std::vector<std::string>& sentences, std::size_t lines);
+// Estimates how many lines of a terminal some sentences of in_short() take.
+std::size_t lines_in_terminal(std::span<const std::string> sentences);
+// A sweep prints a story whole if it takes at most so many, without its headline.
+inline constexpr std::size_t lines_of_screen = 45;
 
 // Writes the story as the JSON object that story.json and the page hold.
 void write_json(JsonWriter& w, const Story& story);

@@ -156,7 +156,8 @@ std::vector<std::string> in_short(const Story& story) {
   }
   if (!story.outline.empty()) lines.emplace_back("That is the outline. The whole run:");
   add_steps(story.steps);
-  if (story.is_bare) lines.emplace_back("The story's file also tells what the nodes wrote.");
+  if (story.is_bare)
+    lines.emplace_back("The story's file also has the contents of the messages and records.");
   for (std::size_t i = 0; i < std::min(story.diagnosis.size(), max_lines_of_diagnosis); ++i)
     lines.push_back(story.diagnosis[i].text);
   if (!story.stacks.empty())
@@ -164,20 +165,11 @@ std::vector<std::string> in_short(const Story& story) {
   return lines;
 }
 
-// The first sentence is the headline, which does not count.
-bool fits_screen(const std::vector<std::string>& sentences) {
-  constexpr std::size_t lines_of_screen = 45;
-  return first_that_fits(sentences, lines_of_screen) <= 1;
-}
-
-std::size_t first_that_fits(const std::vector<std::string>& sentences, std::size_t lines) {
+std::size_t lines_in_terminal(std::span<const std::string> sentences) {
   constexpr std::size_t letters_per_line = 92;
-  std::size_t first = sentences.size();
-  for (std::size_t used = 0; first > 0; --first) {
-    used += sentences[first - 1].size() / letters_per_line + 1;
-    if (used > lines) break;
-  }
-  return first;
+  std::size_t lines = 0;
+  for (const std::string& each : sentences) lines += each.size() / letters_per_line + 1;
+  return lines;
 }
 
 void write_json(JsonWriter& w, const Story& story) {

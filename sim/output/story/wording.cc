@@ -19,6 +19,8 @@ namespace {
 constexpr std::size_t max_final_state_bytes = 600;
 constexpr std::size_t max_final_states = 9;
 constexpr std::size_t max_earlier_violations = 3;
+// So many lines leave room on the screen for the schedule and the commands.
+constexpr std::size_t lines_of_short_story = 40;
 
 struct PropertyText {
   std::string_view summary;
@@ -231,10 +233,12 @@ Story story_in_words(const StorySelection& selection, const Scenario& scenario, 
                      const RunOutcome& outcome) {
   const StoryWriter writer(selection, scenario, log, outcome);
   Story story = writer.write(selection.is_folded ? Verbosity::terse : Verbosity::usual);
-  if (fits_screen(in_short(story))) return story;
+  const std::size_t lines = lines_in_terminal(in_short(story));
+  if (lines <= lines_of_short_story) return story;
   // All steps in fewer words tell more than the last steps in full.
   Story bare = writer.write(Verbosity::bare);
-  return fits_screen(in_short(bare)) ? std::move(bare) : std::move(story);
+  const std::size_t bare_lines = lines_in_terminal(in_short(bare));
+  return bare_lines < lines && bare_lines <= lines_of_screen ? std::move(bare) : std::move(story);
 }
 
 }  // namespace ballast

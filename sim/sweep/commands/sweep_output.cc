@@ -1,5 +1,8 @@
 #include "sim/sweep/commands/sweep_output.h"
 
+#include <ranges>
+#include <span>
+
 #include "sim/base/invocation.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
@@ -110,14 +113,13 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
       add_line("  smallest schedule found: " + kind.shrunk_schedule);
     // The story begins with the sentence above. Of a long one, only the end is shown.
     constexpr std::size_t last_story_lines = 20;
-    const bool is_long = !fits_screen(kind.story);
-    if (is_long) {
+    std::span<const std::string> shown = kind.story | std::views::drop(1);
+    if (lines_in_terminal(shown) > lines_of_screen) {
+      while (lines_in_terminal(shown) > last_story_lines) shown = shown.subspan(1);
       add_verbatim_line(formatted("the whole story: {}/{}/violation.md; it ends:",
                                   visible(result_path), failure_folder(kind)));
     }
-    for (std::size_t i = is_long ? first_that_fits(kind.story, last_story_lines) : 1;
-         i < kind.story.size(); ++i)
-      add_line("    " + kind.story[i]);
+    for (const std::string& sentence : shown) add_line("    " + sentence);
     if (!kind.known_as.empty()) add_verbatim_line(set_aside_advice(kind.known_as));
     if (kind.is_recording_interrupted) {
       add_line("  not recorded yet; --resume records it, and this command repeats the run:");
