@@ -92,6 +92,7 @@ class WholeStories(simulator.Case):
                         config={"note": "remark " * 50})
             self.assertEqual(self.story["left_out"], 0)
             self.assertEqual("remark" in self.output, is_in_terminal, writes)
+            self.assertEqual(" ".join(self.output.split()).count("wrote Note"), writes)
             self.assertIn("remark", (self.folder / "out/violation.md").read_text())
 
     @pytest.mark.needs("paxos")

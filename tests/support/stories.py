@@ -87,8 +87,7 @@ def check_sentence(sentence, trace):
         if SERIES.search(text):
             told = single_steps(told, happened)
         assert told == happened, sentence
-        assert all(kind in text + sentence["detail"]
-                   for each in events for kind in trace.written[each][:1]), sentence
+        assert all(kind in text for each in events for kind in trace.written[each][:1]), sentence
     if kind == "answered" and (value := re.search(r"^[^,]* with (\d+)[.,]", sentence["text"])):
         answers = [each["fields"].get("response", {}) for each in trace.by_event[events[0]]
                    if each["what"] == "sent"]

@@ -46,3 +46,37 @@ def test_each_bug_is_one_failure(bugs, needs, folder):
     for each in summary["failures"]:
         simulator.ballast("replay", f"out/{each['directory']}/original", "--allow-programs",
                           code=(0, 1))
+
+
+COUNTER = """
+import json, sys
+for line in sys.stdin:
+    event, effects = json.loads(line), []
+    if event["event"] == "hello":
+        print(json.dumps({"protocol": 1, "name": "counter", "max_timeout": "100ms",
+                          "operations": ["read", "add"]}), flush=True)
+        continue
+    if event["event"] == "boot":
+        total, seen = sum(record["body"] for record in event["journal"]), {}
+    if event["event"] == "request":
+        request = json.dumps(event["request"])
+        if request not in seen or event["now"] - seen[request][0] > 400_000_000:
+            if event["operation"] == "add":
+                total += event["value"]
+                effects = [{"do": "persist", "type": "Added", "body": event["value"]}]
+            seen[request] = event["now"], total
+        effects.append({"do": "reply", "request": event["request"], "value": seen[request][1]})
+    print(json.dumps({"effects": effects}), flush=True)
+"""
+
+
+def test_a_restart_that_forgets_requests_is_another_bug_than_their_expiry(folder):
+    (folder / "counter.py").write_text(COUNTER)
+    (folder / "s.json").write_text(json.dumps({
+        "duration": "3s", "nodes": {"db": {"program": "/usr/bin/python3 -S counter.py"}},
+        "workload": {"clients": 2, "arrivals": {"poisson": "10/s"}, "keys": 1},
+        "check": [{"linearizable": {"model": "counter"}}]}))
+    done = simulator.ballast("sweep", "s.json", "--seeds", "1..60", "--allow-programs", "--json",
+                             "--out", "out", code=1)
+    failures = json.loads(done.stdout)["failures"]
+    assert {"crash" in each["shrunk"] for each in failures} == {True, False}

@@ -9,7 +9,6 @@
 #include "sim/output/story/log_lines.h"
 #include "sim/output/text/json_text.h"
 #include "sim/run/round_trip.h"
-#include "sim/scenario/json.h"
 
 namespace ballast {
 namespace {
@@ -42,10 +41,7 @@ std::vector<std::string> shape_of(const Statement& statement) {
   std::set<std::string> kinds;
   for (const TraceRecord* effect : statement.effects) {
     if (effect->fact) kinds.emplace(effect->fact->name());
-    if (effect->what != OccurrenceKind::persisted) continue;
-    Problems problems;
-    const Value written = parse_json(effect->json, "", problems).value_or(Value{});
-    for (const Value& each : written.children) kinds.insert(each.children.front().key);
+    if (effect->what == OccurrenceKind::persisted) kinds.insert_range(record_types(effect->json));
   }
   shape.insert(shape.end(), kinds.begin(), kinds.end());
   return shape;

@@ -262,19 +262,21 @@ StatementText StatementWriter::changes(const Statement& step, Verbosity verbosit
   if (verbosity == Verbosity::outline || names_.is_client(start.node)) return {};
   const TraceRecord& last = step.ticks.empty() ? start : *step.ticks.back();
   const std::string changed = state_change(start.state, last.state_after, names_);
-  std::string written;
+  const bool is_bare = verbosity == Verbosity::bare && !changed.empty();
+  std::string written, detail;
   for (const TraceRecord* write : step.effects) {
     if (write->what != OccurrenceKind::persisted) continue;
-    written = (write->replaces_journal ? "replaced the journal by " : "wrote ") +
-              records_text(write->json, names_, Detail::full);
+    const std::string verb = write->replaces_journal ? "replaced the journal by " : "wrote ";
+    written = verb + records_text(write->json, names_, Detail::full);
+    if (!is_bare) continue;
+    detail = "It " + written + ".";
+    written = verb + joined(record_types(write->json));
   }
-  if (verbosity == Verbosity::bare && !changed.empty() && !written.empty())
-    return {changed, "It " + written + "."};
   const auto is_vote = [](const TraceRecord* each) {
     return each->fact && each->fact->kind().is_vote;
   };
   if (written.empty() && std::ranges::any_of(step.effects, is_vote)) written = "wrote nothing";
-  return {joined({changed, written}, "; ")};
+  return {joined({changed, written}, "; "), detail};
 }
 
 // Unless all messages are wanted, this tells those that were lost at random, and those that were

@@ -10,7 +10,7 @@ namespace ballast {
 
 // Says how much of a step is told.
 //   outline   It has the message with its fields, and no changes.
-//   bare      It is terse, and if the state has changed, the records written are only a detail.
+//   bare      It is terse, and if the state has changed, the records' contents are a detail.
 //   terse     It has the name of the message, and the changes.
 //   usual     It has the message with its fields, and the changes.
 //   complete  It also has all that the step has sent.

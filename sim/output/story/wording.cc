@@ -1,6 +1,7 @@
 #include "sim/output/story/wording.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
@@ -233,11 +234,15 @@ Story story_in_words(const StorySelection& selection, const Scenario& scenario, 
                      const RunOutcome& outcome) {
   const StoryWriter writer(selection, scenario, log, outcome);
   Story story = writer.write(selection.is_folded ? Verbosity::terse : Verbosity::usual);
-  const std::size_t lines = lines_in_terminal(in_short(story));
+  const auto lines_of = [](const Story& told) {
+    const std::vector<std::string> sentences = in_short(told);
+    return lines_in_terminal(sentences | std::views::drop(1));  // The first is the headline.
+  };
+  const std::size_t lines = lines_of(story);
   if (lines <= lines_of_short_story) return story;
   // All steps in fewer words tell more than the last steps in full.
   Story bare = writer.write(Verbosity::bare);
-  const std::size_t bare_lines = lines_in_terminal(in_short(bare));
+  const std::size_t bare_lines = lines_of(bare);
   return bare_lines < lines && bare_lines <= lines_of_screen ? std::move(bare) : std::move(story);
 }
 

@@ -342,6 +342,17 @@ std::string records_text(std::string_view json, const Names& names, Detail detai
   return cut_short(std::move(text), detail == Detail::full ? 300 : 160);
 }
 
+std::vector<std::string> record_types(std::string_view json) {
+  Problems problems;
+  const Value records = parse_json(json, "", problems).value_or(Value{});
+  std::vector<std::string> types;
+  for (const Value& record : records.children) {
+    const std::string& type = record.children.front().key;
+    if (!std::ranges::contains(types, type)) types.push_back(type);
+  }
+  return types;
+}
+
 std::string message_text(std::string_view name, std::string_view json, const Names& names,
                          Detail detail) {
   Problems problems;

@@ -43,6 +43,8 @@ std::string options_text(const FaultAction& action, const Scenario& scenario);
 // [{"TermAndVote":{"term":7,"voted_for":{"$node":1}}}] becomes "TermAndVote (term 7, voted_for
 // n1)".
 std::string records_text(std::string_view json, const Names& names, Detail detail = Detail::brief);
+// Returns each type of these records once: "TermAndVote".
+std::vector<std::string> record_types(std::string_view json);
 
 // "RequestVote (term 7, last_index 3)". A client request is worded as in the history.
 std::string message_text(std::string_view name, std::string_view json, const Names& names,

@@ -55,16 +55,17 @@ std::vector<FaultFamily> needs_of(const ShrinkResult& shrunk) {
   } else if (!needs.empty()) {
     needs.insert(FaultFamily::restart);  // A full disk, too, may end a node.
   }
-  const auto is_copied = [](const MessageSpec& each) { return each.copy.has_value(); };
-  // Nearly any fault makes a client retry, which is a copy too.
-  const bool is_executed_twice = shrunk.outcome.violations.front().code ==
-                                 name_of(history::ObjectAnomaly::duplicate_execution);
-  if (is_executed_twice || std::ranges::any_of(scenario.network.messages, is_copied))
-    needs.insert(FaultFamily::copies);
+  const bool has_copies =
+      needs.erase(FaultFamily::copies) > 0 ||
+      std::ranges::any_of(scenario.network.messages,
+                          [](const MessageSpec& each) { return each.copy.has_value(); }) ||
+      shrunk.outcome.violations.front().code ==
+          name_of(history::ObjectAnomaly::duplicate_execution);
   needs.erase(FaultFamily::silence);
-  if (needs.empty() && !(scenario.faults.empty() && scenario.network.messages.empty()))
-    return {FaultFamily::silence};
-  return {needs.begin(), needs.end()};
+  if (!needs.empty()) return {needs.begin(), needs.end()};
+  if (has_copies) return {FaultFamily::copies};
+  if (scenario.faults.empty() && scenario.network.messages.empty()) return {};
+  return {FaultFamily::silence};
 }
 
 Scenario scenario_without(const std::vector<FaultFamily>& families, const LoadedPlan& loaded,

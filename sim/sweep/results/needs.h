@@ -13,8 +13,9 @@
 
 namespace ballast {
 
-// Returns the families in their order. Nearly any fault silences a node, so `silence` counts only
-// if no other does, and a crash without a restart is no more than that.
+// Returns the families in their order. Nearly any fault silences a node, and so makes a client send
+// a copy of its request. Thus `copies` counts only if no other family does, and `silence` after
+// that. A crash without a restart is no more than silence.
 std::vector<FaultFamily> needs_of(const ShrinkResult& shrunk);
 
 // Returns the scenario of a run of the sweep, without the faults of these families.
