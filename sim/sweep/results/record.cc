@@ -27,6 +27,13 @@ RecordOptions failure_options(const SweepPlan& plan) {
   return {.recording = {plan.trace, plan.trace_cap}, .is_violated = true};
 }
 
+std::string schedule_and_end(const ShrinkResult& shrunk) {
+  const std::string schedule = shrunk.reproduced ? schedule_text(shrunk) : "that of the whole run";
+  if (shrunk.is_complete()) return schedule;
+  return formatted("{} ({}{})", schedule, to_text(shrunk.ended),
+                   shrunk.ended == ShrinkEnd::interrupted ? "" : "; --shrink TIME gives it more");
+}
+
 // Makes a shrunk run the failure. If Ctrl-C leaves no time to record it, the folder keeps the whole
 // run, and only gets the shrunk scenario beside it. Returns false if the run does not repeat
 // itself.
@@ -40,6 +47,7 @@ bool write_shrunk(FailureKind& kind, const ShrinkResult& shrunk, const SweepPlan
     if (!recorded) return false;
     directory.copy(directory.place(folder + original_folder + "/manifest.json"),
                    folder + "manifest.json");
+    kind.shrunk_schedule = schedule_and_end(shrunk);
     kind.first.sentence = Names(shrunk.scenario).brief(shrunk.outcome.violations.front().sentence);
     if (kind.fault_kinds != random_fault_kinds)
       kind.fault_kinds = fired_fault_kinds(shrunk.outcome);
@@ -63,12 +71,10 @@ bool shrink_failure(FailureKind& kind, const LoadedPlan& loaded, const Scenario&
   if (!options.quiet) shrinking.progress = [&] { counter.count(); };
   const ShrinkResult shrunk = shrink(failing, recorded.outcome, shrinking, pool);
   if (!shrunk.reproduced && shrunk.is_complete()) return true;
-  if (shrunk.reproduced && !write_shrunk(kind, shrunk, loaded.plan, directory)) return false;
-  kind.shrunk_schedule = shrunk.reproduced ? schedule_text(shrunk) : "that of the whole run";
-  if (!shrunk.is_complete()) {
-    kind.shrunk_schedule +=
-        formatted(" ({}{})", to_text(shrunk.ended),
-                  shrunk.ended == ShrinkEnd::interrupted ? "" : "; --shrink TIME gives it more");
+  if (!shrunk.reproduced) {
+    kind.shrunk_schedule = schedule_and_end(shrunk);
+  } else if (!write_shrunk(kind, shrunk, loaded.plan, directory)) {
+    return false;
   }
   // A budget of work ends at the same trial everywhere, and leaves at worst too many needs.
   if (shrunk.is_complete() || (shrunk.reproduced && shrunk.ended != ShrinkEnd::interrupted &&
