@@ -95,6 +95,13 @@ class WholeStories(simulator.Case):
             self.assertEqual(" ".join(self.output.split()).count("wrote Note"), writes)
             self.assertIn("remark", (self.folder / "out/violation.md").read_text())
 
+    def test_the_headline_does_not_count_against_the_lines_of_a_screen(self):
+        others = [{"at": f"{20 * i}ms", "write": 7 + i} for i in range(1, 10)]
+        self.claims("state", reads=[*others, {"at": "300ms", "read": 1}, READ | {"at": "800ms"}],
+                    config={"note": "remark " * 50})
+        self.assertEqual(len(sentences_of(self.folder / "out")), 44)  # A notice is the 45th line.
+        self.assertNotIn("remark", self.output)
+
     @pytest.mark.needs("paxos")
     def test_a_folded_story_omits_nothing(self):
         for name in "raft_commit_prior_term", "raft_read_without_quorum", "paxos_largest_value":
