@@ -61,6 +61,7 @@ Table::Table(RecordingLines& file, std::string_view headings) : file_(file) {
 void Table::add_heading(std::string heading) {
   places_[heading] = headings_.size();
   places_.try_emplace(plain_headings_.emplace_back(plain_heading(heading)), headings_.size());
+  heading.erase(heading.find_last_not_of(' ') + 1).erase(0, heading.find_first_not_of(' '));
   headings_.push_back(std::move(heading));
 }
 

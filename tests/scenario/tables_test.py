@@ -278,6 +278,39 @@ def test_a_matrix_has_the_unit_that_it_names(beginning, number, folder):
     assert delay_between_zones(folder, f"{beginning},east,west\neast,,{number}\n") == "31ms"
 
 
+def as_a_spreadsheet(table, draw):
+    """Saves a table whose floats may get decimal commas, below a title and among empty rows."""
+    separator = draw.choice([",", ";", "\t"])
+    spelling = draw.choice(["{}", "{:.6e}"])
+    point = "," if separator == ";" else "."
+    rows = [[spelling.format(cell).replace(".", point) if isinstance(cell, float) else cell
+             for cell in row] for row in table]
+    width = len(rows[0])
+    rows.insert(draw.randrange(1, len(rows) + 1), [""] * width)
+    if draw.random() < 0.5:
+        rows.insert(0, ["Measured in May"] + [""] * (width - 1))
+    out = io.StringIO(newline="")
+    csv.writer(out, delimiter=separator, lineterminator=draw.choice(["\n", "\r\n"]),
+               quoting=draw.choice([csv.QUOTE_MINIMAL, csv.QUOTE_ALL])).writerows(rows)
+    return draw.choice(["", "\ufeff"]) + out.getvalue()
+
+
+def in_any_case(headings, draw):
+    return [draw.choice([str, str.upper, str.title, " {} ".format])(each) for each in headings]
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_each_way_of_saving_gives_the_same_round_trip(seed, folder):
+    draw = random.Random(seed)
+    half = draw.randrange(100, 99_000)
+    heading, number = draw.choice([("rtt", half / 500), ("avg", half / 500), ("rtt_us", half * 2.0),
+                                   ("rtt (s)", half / 500_000)])
+    table = draw.choice([
+        [in_any_case(["from", "to", heading, "loss"], draw), ["east", "west", number, 0.5]],
+        [[heading, "east", "west"], ["east", "", number], ["west", number, ""]]])
+    assert nanoseconds(delay_between_zones(folder, as_a_spreadsheet(table, draw))) == half * 1000
+
+
 def test_pings_may_have_a_column_of_units_but_no_empty_zone(folder):
     assert delay_between_zones(folder, "from,to,rtt,unit\neast,west,62000,us\n") == "31ms"
     delay_between_zones(folder, "from,to,rtt\neast,west,200\n,west,60\n", code=65)
@@ -297,6 +330,16 @@ def fitted(folder, text, code=(0, 2)):
 def test_the_headings_of_fit_give_units(text, folder):
     clean = fitted(folder, "load,p95,failed\n100/s,18.4ms,0.5%\n").stdout
     assert json.loads(fitted(folder, text).stdout)["points"] == json.loads(clean)["points"]
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_each_way_of_saving_gives_the_same_points(seed, folder):
+    draw = random.Random(seed)
+    load, p95 = draw.randrange(10, 500) + 0.5, draw.randrange(4, 400) / 4
+    table = [in_any_case(["load (req/s)", "p95 [ms]"], draw), [load, p95]]
+    clean, saved_otherwise = (json.loads(fitted(folder, text).stdout)["points"] for text in (
+        f"load,p95\n{load}/s,{p95}ms\n", as_a_spreadsheet(table, draw)))
+    assert saved_otherwise == clean
 
 
 def test_fit_names_what_it_leaves_out_and_each_mistake_once(folder):
