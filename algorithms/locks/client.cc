@@ -359,6 +359,8 @@ void LockClient::take_result(const Reply& reply, Step<LockClient>& step) {
         if (is_mine(result.holder)) handle.token = result.token;
         return;
       }
+      if (is_mine(result.holder) && is_late(handle, step))
+        return finish(handle, {Outcome::failed, 0, {}}, step);
       handle.is_confirmed = is_mine(result.holder);
       if (handle.is_confirmed) return take_lock(handle, result.token, step);
       return finish(handle, {}, step);
@@ -382,6 +384,11 @@ void LockClient::take_lock(Handle& handle, Revision token, Step<LockClient>& ste
   }
 }
 
+bool LockClient::is_late(const Handle& handle, Step<LockClient>& step) const {
+  return is_timed() && handle.call.method == Method::try_lock &&
+         step.monotonic() - handle.called_at >= *config_.service.renewal_timeout;
+}
+
 bool LockClient::is_mine(SessionId holder) const { return holder == session_.id; }
 
 // An event that has overtaken the reply may be the invalidation of this very value.
@@ -403,9 +410,9 @@ void LockClient::use_lock(const Handle& handle, bool shared, Step<LockClient>& s
 void LockClient::phase_timed_out(Handle& handle, Step<LockClient>& step) {
   if (handle.phase == Phase::idle || handle.phase == Phase::queued) return;
   if (handle.phase == Phase::calling) {
-    const bool is_late = is_timed() && handle.call.method == Method::try_lock &&
-                         step.monotonic() - handle.called_at >= *config_.service.renewal_timeout;
-    if (is_late && !std::exchange(handle.is_given_up, true)) finish(handle, {}, step);
+    const bool still_holds = handle.token != 0 && may_act(handle);
+    if (is_late(handle, step) && !still_holds && !std::exchange(handle.is_given_up, true))
+      finish(handle, {}, step);
     return send_call(handle, step);
   }
   const NodeId resource = config_.job.resource_of(handle.key.value);

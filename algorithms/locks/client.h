@@ -146,6 +146,7 @@ class LockClient : public WithMutants<LockClient> {
   void send_call(Handle& handle, Step<LockClient>& step);
   void take_result(const Reply& reply, Step<LockClient>& step);
   virtual bool is_mine(SessionId holder) const;
+  bool is_late(const Handle& handle, Step<LockClient>& step) const;
   bool is_timed() const {
     return config_.service.renewal_timeout && !config_.service.sequential_nodes;
   }

@@ -202,7 +202,8 @@ void Replica::on_answer(NodeId, const Answer& answer, Step<Replica>& step) {
   if (answer.request != lock_call_ || !lock_asked_) return;
   ++lock_call_.sequence;
   const Time asked = *std::exchange(lock_asked_, std::nullopt);
-  const bool is_held = answer.response.outcome == Outcome::ok && answer.response.value != 0;
+  if (answer.response.outcome != Outcome::ok) return;  // The lock lasts until it lapses.
+  const bool is_held = answer.response.value != 0;
   has_lock_ = is_held;
   has_lapsed_ = !is_held;
   lock_lapses_ = is_held ? asked + config_.lock_hold_limit : Time{};

@@ -77,8 +77,8 @@ class Patroni(ServerCase):
         self.assertLess(min(writes), crash)
         self.assertGreater(max(writes), crash + failover)
 
-    def seconds_until_writes_end(self, scenario, store, *settings):
-        fault = {"at": "40s", "slow_disk": {"nodes": store, "flush": "13s"}}
+    def seconds_until_writes_end(self, scenario, action, *settings):
+        fault = {"at": "40s", **action}
         self.ballast("run", scenario, "--out=out", "--allow-programs", "--set",
                      f"faults=[{json.dumps(fault)}]", "--set=duration=85s", "--set=check=[]",
                      *settings, code=(0, 2))
@@ -89,7 +89,7 @@ class Patroni(ServerCase):
     @pytest.mark.needs_tool("psql", "--servers")
     @pytest.mark.needs_tool("etcd", "--servers")
     @pytest.mark.needs_tool("haproxy", "--servers")
-    def test_with_a_slow_disk_of_etcd_the_imported_model_steps_down_no_later_than_patroni(self):
+    def test_without_a_working_etcd_the_imported_model_steps_down_when_patroni_does(self):
         self.command("new scenario postgres", 0)
         text = (HERE / "patroni.json").read_text()
         for setting, default in ("ttl", 30), ("loop_wait", 10), ("retry_timeout", 10):
@@ -97,9 +97,11 @@ class Patroni(ServerCase):
         (self.folder / "patroni.json").write_text(text)
         (self.folder / "haproxy.cfg").write_text(PROXY)
         self.command("import haproxy.cfg --rate 4/s --out model.json", 0)
-        real = self.seconds_until_writes_end("patroni.json", "etcd")
-        model = self.seconds_until_writes_end("model.json", "store",
-                                              "--set=nodes.store.config.like=etcd")
-        print(f"\nthe last write succeeds after {real:.1f} s, and in the model after {model:.1f} s")
-        # The model errs on the early side; see results/accuracy.md.
-        self.assertTrue(5 < model <= real < 42, (real, model))
+        for fault_of in (lambda store: {"slow_disk": {"nodes": store, "flush": "13s"}},
+                         lambda store: {"crash": store}):
+            real = self.seconds_until_writes_end("patroni.json", fault_of("etcd"))
+            model = self.seconds_until_writes_end("model.json", fault_of("store"),
+                                                  "--set=nodes.store.config.like=etcd")
+            print(f"\n{fault_of('etcd')}: last write at {real:.1f} s, in the model {model:.1f} s")
+            self.assertLess(real, 42)
+            self.assertAlmostEqual(model, real, delta=10)  # That is one loop_wait.
