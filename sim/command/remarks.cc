@@ -57,7 +57,9 @@ void Remarks::require_acceptance(const std::string& file, const std::string& cla
         std::ranges::contains(arguments.all("--accept"), remark.directive))
       continue;
     const std::string sentence = remark.directive + ": " + joined(remark.reasons, "; ");
-    error.text += labelled("ignored", visible(place(at)) + ", " + sentence);
+    const std::string line = labelled("ignored", visible(place(at)) + ", " + sentence);
+    if (error.text.contains(line)) continue;  // YAML's aliases repeat a line.
+    error.text += line;
     const auto included = included_files.find(at.source);
     error.reports.push_back({.code = ErrorCode::unsupported,
                              .message = sentence,

@@ -339,7 +339,11 @@ Guest guest_in_image(const Launch& launch, const MachineSetup& setup, const Imag
   }
   for (const auto& [name, value] : launch.final_variables())
     guest.variables.push_back(name + "=" + value);
-  guest.variables.append_range(texts_of(get(image.defaults(), "Env")));
+  // A variable that the user is to give has no default in the image.
+  for (const std::string& each : texts_of(get(image.defaults(), "Env"))) {
+    if (!std::ranges::contains(launch.environment, each.substr(0, each.find('='))))
+      guest.variables.push_back(each);
+  }
   guest.variables.append_range(std::array{std::string(path_of_containers),
                                           "HOME=" + guest.account.home,
                                           "HOSTNAME=" + setup.host_name});

@@ -91,8 +91,9 @@ const Unpacked& Image::content() const try {
   const std::scoped_lock lock(mutex_);
   if (!content_ && store_) content_ = unpacked(*store_, stored_, digest_, layer_digests_);
   if (!content_) {
-    content_ = {path_, tree_of_folder(path_)};
-    digest_ = sha256_of(listing_of(content_->tree));
+    PlainFolder folder = read_plain_folder(path_);
+    digest_ = sha256_of(listing_of(folder.tree) + folder.stamps);
+    content_ = {path_, std::move(folder.tree)};
   }
   return *content_;
 } catch (const ImageError& error) {

@@ -30,7 +30,7 @@ class Image {
   // a plain folder.
   const Value& defaults() const { return defaults_; }
   // That of the configuration, which `docker images` shows as the id. For a plain folder it covers
-  // the names, modes and times of the files.
+  // the names, modes, sizes and times of the files.
   std::string digest() const;
   const std::string& root() const { return content().root; }
   const ImageTree& tree() const { return content().tree; }

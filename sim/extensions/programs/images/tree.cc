@@ -37,7 +37,8 @@ void take_number(std::string_view& text, Number& number) {
   std::from_chars(digits.data(), digits.data() + digits.size(), number);
 }
 
-void add_folder(ImageTree& tree, const fs::path& real, const std::string& path) {
+void add_folder(PlainFolder& found, const fs::path& real, const std::string& path) {
+  ImageTree& tree = found.tree;
   struct stat status{};
   if (lstat(real.c_str(), &status) != 0) return;
   if (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode) && !S_ISLNK(status.st_mode)) return;
@@ -51,11 +52,13 @@ void add_folder(ImageTree& tree, const fs::path& real, const std::string& path) 
       0,
       S_ISREG(status.st_mode) ? status.st_mtim.tv_sec : 0,
       S_ISLNK(status.st_mode) ? fs::read_symlink(real).string() : ""};
+  if (S_ISREG(status.st_mode))
+    found.stamps += formatted("{} {} ", status.st_size, status.st_mtim.tv_nsec);
   if (!S_ISDIR(status.st_mode)) return;
   std::set<std::string> names;
   for (const fs::directory_entry& each : fs::directory_iterator(real))
     names.insert(each.path().filename());
-  for (const std::string& name : names) add_folder(tree, real / name, path + '/' + name);
+  for (const std::string& name : names) add_folder(found, real / name, path + '/' + name);
 }
 
 }  // namespace
@@ -103,10 +106,10 @@ ImageTree tree_from(std::string_view listing) {
   return tree;
 }
 
-ImageTree tree_of_folder(const std::string& folder) try {
-  ImageTree tree;
-  add_folder(tree, folder, "");
-  return tree;
+PlainFolder read_plain_folder(const std::string& folder) try {
+  PlainFolder found;
+  add_folder(found, folder, "");
+  return found;
 } catch (const fs::filesystem_error& error) {
   throw ImageError{
       formatted("cannot be read: {}: {}", error.path1().string(), error.code().message())};

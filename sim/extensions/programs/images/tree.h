@@ -39,7 +39,11 @@ std::pair<ImageTree::const_iterator, ImageTree::const_iterator> below(const Imag
 std::string listing_of(const ImageTree& tree);
 ImageTree tree_from(std::string_view listing);
 
+struct PlainFolder {
+  ImageTree tree;
+  std::string stamps;  // Any edit changes these sizes and exact times of the files.
+};
 // All files of a plain folder belong to root. Throws ImageError.
-ImageTree tree_of_folder(const std::string& folder);
+PlainFolder read_plain_folder(const std::string& folder);
 
 }  // namespace ballast::external

@@ -65,6 +65,11 @@ def test_what_a_scenario_lacks_is_refused_until_it_is_accepted(keys, name):
     assert imported("--accept", name)["nodes"]["a"]["image"] == "images.tar#app:1"
 
 
+def test_a_line_that_an_alias_repeats_is_refused_once():
+    pathlib.Path("compose.yaml").write_text("services:\n  a: &a {image: a, novel: 1}\n  b: *a\n")
+    assert [error["suggestion"] for error in imported(code=2)["errors"]] == ["novel"]
+
+
 def test_shared_folders_and_overrides_are_refused_by_name():
     write({"a": {"image": "a", "volumes": ["./data/:/a", "one:/b"]},
            "b": {"image": "a", "volumes": ["./data/sub:/a", "two:/b"]}},

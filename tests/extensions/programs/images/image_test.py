@@ -95,6 +95,24 @@ def test_a_plain_folder_is_shared_and_never_changed(folder, cache):
     assert not cache.exists()
 
 
+def test_an_edit_within_the_same_second_changes_the_digest_of_a_plain_folder():
+    os.mkdir("root")
+    extract(BASE, "root")
+
+    def digest_with(text, nanoseconds):
+        pathlib.Path("root/data").write_text(text)
+        os.utime("root/data", ns=(0, 10**18 + nanoseconds))
+        return play({"app": script("", "root")})["trial_start"]["app"]["image"]
+
+    assert digest_with("1", 0) == digest_with("1", 0) != digest_with("2", 1000)
+
+
+def test_a_variable_that_the_user_does_not_give_is_unset_as_in_docker():
+    image(Env=["UNGIVEN=1", "OTHER=2"])
+    play({"app": script("echo ${UNGIVEN-unset} $OTHER", environment={"UNGIVEN": None})})
+    assert log() == ["unset 2"]
+
+
 def random_changes(seed):
     """A folder of the image cannot be renamed, but mv then copies it."""
     chance = random.Random(seed)
