@@ -4,7 +4,7 @@
 # Cold code runs before or after a run: it reads options, starts runs, or explains their results.
 # All other code is hot, and gets -O2. CMake allows only nine pairs of parentheses in a pattern.
 set(ballast_cold_nemesis
-  "/nemesis/baseline_runs[.]|/nemesis/random_faults[.]|/nemesis/run_mix[.]|/nemesis/variations[.]")
+  "/nemesis/baseline_runs[.]|/nemesis/profile[.]|/nemesis/random_faults[.]|/nemesis/variations[.]")
 string(JOIN | ballast_cold_sources
   "^sim/(cli|command|curve|replay|scenario|stored|sweep|trials)/"
   ${ballast_cold_nemesis}

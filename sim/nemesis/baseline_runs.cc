@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "sim/kernel/world.h"
-#include "sim/nemesis/restart_runs.h"
 #include "sim/run/round_trip.h"
 #include "sim/run/run.h"
 #include "sim/scenario/cross_validation.h"
@@ -412,12 +411,11 @@ const RestartBaseline& BaselineRuns::restarts(const Scenario& scenario,
   return *shared_->restarts;
 }
 
-const RunMix& BaselineRuns::mix(const Scenario& scenario, const Profile& profile,
-                                MixEstimator estimate) const {
-  const Baseline& baseline = of(scenario, profile);
+const BaselineRuns::Weights& BaselineRuns::seed_weights(
+    const std::function<Weights()>& weigh) const {
   const std::scoped_lock lock(shared_->mutex);
-  if (!shared_->mix) shared_->mix = estimate(scenario, profile, baseline);
-  return *shared_->mix;
+  if (!shared_->seed_weights) shared_->seed_weights = weigh();
+  return *shared_->seed_weights;
 }
 
 bool shrink_store(Scenario& scenario, const Baseline& baseline, const RestartBaseline& restarts) {

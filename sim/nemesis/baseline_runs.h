@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -10,7 +11,6 @@
 #include <vector>
 
 #include "sim/nemesis/profile.h"
-#include "sim/nemesis/run_mix.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -82,16 +82,16 @@ class BaselineRuns {
   // Names the run under way, for a line of progress, or is null.
   const char* activity() const { return shared_->activity; }
 
-  // Calls `estimate` once, and keeps its result. The requirement is that of `of`.
-  using MixEstimator = RunMix (*)(const Scenario&, const Profile&, const Baseline&);
-  const RunMix& mix(const Scenario& scenario, const Profile& profile, MixEstimator estimate) const;
+  // Calls `weigh` once, and keeps its result: the share of the seeds for each row of the table.
+  using Weights = std::vector<std::uint64_t>;
+  const Weights& seed_weights(const std::function<Weights()>& weigh) const;
 
  private:
   struct Shared {
     std::mutex mutex;
     std::optional<Baseline> baseline;
     std::optional<RestartBaseline> restarts;
-    std::optional<RunMix> mix;
+    std::optional<Weights> seed_weights;
     std::atomic<const char*> activity = nullptr;
   };
   std::shared_ptr<Shared> shared_ = std::make_shared<Shared>();

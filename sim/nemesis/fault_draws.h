@@ -6,16 +6,14 @@
 #include <cstdint>
 #include <utility>
 
-#include "sim/nemesis/nemesis.h"
+#include "sim/nemesis/context.h"
 #include "sim/nemesis/odds.h"
 
 namespace ballast {
 
 // Numbers the random streams that generate faults. Changing a number gives each seed other faults.
 struct NemesisStream {
-  // This stream decides whether a run gets the fault family `event_driven`.
-  static constexpr std::uint64_t special_family = ~std::uint64_t{0};
-  // This stream chooses the fault families of a run that does not.
+  static constexpr std::uint64_t extra_family = ~std::uint64_t{0};
   static constexpr std::uint64_t ordinary_families = 0;
   static constexpr std::uint64_t of(Family family) {
     return static_cast<std::uint64_t>(family) + 1;
@@ -62,6 +60,16 @@ class FaultDraws {
   FaultDraws(const Profile& profile, const NemesisContext& context, std::uint64_t seed,
              std::uint64_t stream)
       : profile_(profile), context_(context), random_(seed, Purpose::nemesis, stream) {}
+
+  // All drawn faults are optional.
+  Fault& add_fault(Time at, FaultAction action, Duration lasts = {}) {
+    Fault& fault = faults_.emplace_back();
+    fault.at = std::max(at, Time{});
+    fault.optional = true;
+    if (has_duration(action)) fault.lasts = std::max(lasts, Duration{1});
+    fault.action = std::move(action);
+    return fault;
+  }
 
   bool chance(Ratio probability) { return probability.happens(random_.next()); }
   // Decides between two symmetric cases, such as the directions of a link.
@@ -169,10 +177,7 @@ class FaultDraws {
   const Profile& profile_;
   const NemesisContext& context_;
   Stream random_;
+  std::vector<Fault> faults_;
 };
-
-// Draws the schedule of the family `event_driven`.
-std::vector<Fault> event_driven_faults(const Profile& profile, const NemesisContext& context,
-                                       std::uint64_t seed);
 
 }  // namespace ballast

@@ -83,16 +83,12 @@ constexpr auto enumerators(Family) {
 }
 constexpr bool is_outside_model(Family family) { return family >= Family::amnesia; }
 
-// An episode is a short sequence of related faults; see episodes/episode.h.
-//   failover        the leader is cut off or paused, with a clock fault, a quick restart, a slow
-//                   link or late copies of messages at about the same time
-//   late_wakeup     a paused node wakes into the past: it gets its peers' old messages one by one
-//   recovery        a second fault while a node restarts, catches up, takes over or reconfigures
-//   leader_changes  cuts and pauses depose one leader after another, with writes under way
-//   rare_write      nodes crash at a rare kind of write, such as a rename or a snapshot
-//   rotating_quorum  a minority is always away, and which one changes at a record or a message
-BALLAST_ENUM(EpisodeKind, failover, late_wakeup, recovery, leader_changes, rare_write,
-             rotating_quorum);
+// The keys of a profile by which it shares the work among the rows of table.h. Faults at random
+// times get the rest.
+enum class WorkShare : std::uint8_t { restarts, dense, episodes, event_driven, rest };
+
+// Returns the names of the rows that have WorkShare::episodes.
+std::vector<std::string> all_episodes();
 
 // A range of times, in multiples of the algorithm's inactivity timeout.
 struct TimeoutMultiples {
@@ -112,14 +108,11 @@ struct Profile {
   std::string description;
   std::vector<Family> families;
   Ratio family_probability{1, 2};
-  // These two are shares of a sweep's events. The other runs draw their faults from `families`.
-  Ratio dense_share{0, 1};  // These runs force elections in quick rounds.
+  Ratio dense_share{0, 1};
   Ratio episode_share{0, 1};
-  std::vector<EpisodeKind> episodes{EpisodeKind::failover,   EpisodeKind::late_wakeup,
-                                    EpisodeKind::recovery,   EpisodeKind::leader_changes,
-                                    EpisodeKind::rare_write, EpisodeKind::rotating_quorum};
-  Ratio restart_share{0, 1};  // This is a share of the runs, and only for nodes with files.
-  // Each of the next five is the share of runs with that style of faults or clients.
+  std::vector<std::string> episodes = all_episodes();
+  Ratio restart_share{0, 1};
+  // Each of the next five is the share of runs with those faults or clients.
   Ratio few_families_share{1, 4};
   Ratio triggered_share{1, 2};
   Ratio event_driven_share{1, 3};
@@ -141,6 +134,10 @@ struct Profile {
   bool cuts_clients = true;
   std::uint32_t liveness = 200;  // A healed quorum may stall for this many inactivity timeouts.
 
+  std::string only_row;  // No key sets this. A measurement gives one row all the work.
+
+  // Returns the share in parts of a number that all usual denominators divide.
+  std::uint64_t work_for(WorkShare share) const;
   bool has(Family family) const { return std::ranges::find(families, family) != families.end(); }
   // Returns an error message, or an empty string if the shares fit together.
   std::string problem() const;
@@ -246,5 +243,11 @@ struct NamedProfile {
   std::string_view text;
 };
 std::vector<NamedProfile> built_in_profiles();
+
+// Reads a profile and reports every error in it to `problems`. Returns nothing after an error.
+std::optional<Profile> read_profile(const Value& value, Problems& problems);
+
+// Looks up a built-in profile. Returns nothing for an unknown name.
+std::optional<Profile> find_profile(std::string_view name);
 
 }  // namespace ballast

@@ -22,11 +22,14 @@ enum class SwarmStream : std::uint64_t {
   run_kind = 5,
   server_startup = 6,
   episodes = 7,
-  style = 8,
-  // These two decide whether a run is one of restarts, and on its variations.
-  restart_style = 9,
+  row = 8,
+  spared = 9,
   restarts = 10,
 };
+
+inline Stream swarm_stream(std::uint64_t seed, SwarmStream stream) {
+  return Stream(seed, Purpose::swarm, static_cast<std::uint64_t>(stream));
+}
 
 // Random latencies stay far below the timeouts, or no algorithm could make progress.
 struct DelayLimits {
@@ -102,11 +105,8 @@ struct RunLengthLimits {
 // These shape the runs whose clients overwrite nothing, and in the end read all keys from each
 // server in turn.
 struct WriteOnceOdds {
-  // The final reads visit every key, and must fit into their time. Each server gets a timeout for
-  // this many requests of the run, and a run qualifies only if one timeout is enough. Episodes may
-  // take more, because they find four times as many lost writes with these clients.
+  // Each server gets a timeout for its final reads for this many requests of the run.
   static constexpr std::uint64_t requests_per_timeout = 200;
-  static constexpr std::uint64_t max_timeouts_after_episodes = 4;
   // The clients of a store with lists usually append, but may write new keys instead.
   static constexpr Ratio ignores_lists{1, 4};
   // The final reads check the writes, so few reads are needed before them.
@@ -115,60 +115,6 @@ struct WriteOnceOdds {
   static constexpr Ratio recovery_share_of_turn{1, 4};
   // All nodes restart before the final reads. A single node always does.
   static constexpr Ratio restarts_all{1, 4};
-};
-
-// A dense run is short, and packs many elections into that time.
-// A trip is the usual time of one exchange between the nodes; see NemesisContext::trip_time.
-struct DenseRunOdds {
-  // Most runs shrink the store to Baseline::min_store_nodes, where fewer faults must coincide.
-  static constexpr Ratio keeps_node_count{1, 3};
-  // Some code needs time to start, so some runs wait until the baseline had its first answer.
-  static constexpr Ratio waits_for_first_answer{1, 4};
-  // Rounds need a length even if the network and the disks take no time.
-  static constexpr Duration min_trip = 10_us;
-  // If elections cannot be forced, dense runs keep this fraction of their events, for quick cuts
-  // and restarts under one leader. Episodes get the rest.
-  static constexpr Ratio kept_share_without_elections{1, 4};
-  // Such a run is too short to replace a leader that it has lost. So its clients begin this many
-  // trips before the faults, which then have some acknowledged writes to endanger.
-  static constexpr std::int64_t head_start_without_elections = 20;
-  // Clients in an open loop send at this rate.
-  static constexpr UniformRange requests_per_trip{1, 2};
-  // Clients in a closed loop hardly think, and retry after one to two usual latencies.
-  static constexpr UniformRange sessions{2, 5};
-  static constexpr Ratio think_time_in_trips{1, 8};
-  static constexpr std::int64_t max_latencies_before_retry = 2;
-  // The run goes on after the last election, so that clients see the last leader's data.
-  static constexpr std::int64_t trips_after_last_election = 12;
-  // A longer run writes more keys. So a server's turn in the final reads takes this fraction of the
-  // run, divided by the number of clients, plus some trips for its election.
-  static constexpr Ratio turn_share_of_run{1, 2};
-  static constexpr std::int64_t extra_trips_per_turn = 10;
-};
-
-// A run of episodes has a length of its own, if the scenario allows that.
-struct EpisodeRunOdds {
-  // The last episode begins within this many timeouts. The start of the nodes and the first
-  // election are paid once for each run, so a run has room for several episodes.
-  static constexpr LogRange length_in_timeouts{3, 12};
-  // Long timeouts must not make a run of a busy scenario many times as expensive as the user chose.
-  static constexpr std::int64_t max_length_in_durations = 4;
-  // A scenario gets episodes only if it has this much time after its first answer.
-  static constexpr std::int64_t min_room_in_timeouts = 3;
-  // The clients get this long to see the state after the last episode.
-  static constexpr Ratio timeouts_after_last_episode{1, 1};
-};
-
-// These say how the cost of a style of runs is estimated; see run_mix.h.
-struct RunCostSamples {
-  // The mean length of a style's runs is that of so many, which only need to be drawn.
-  static constexpr std::uint64_t drawn_runs = 16;
-  // A wide run has the pace of the baseline, but faults add retries, elections and the wait for
-  // liveness. For Ballast's logs and the nodes of tests/bench/nodes, the factor is 2 to 8.
-  static constexpr std::uint64_t fault_factor = 3;
-  // The pace of dense runs is measured on so many. The number is odd, so that they have a median.
-  static constexpr std::uint64_t dense_runs = 5;
-  static constexpr std::uint64_t max_events_of_dense_run = 20'000;
 };
 
 // Real servers need time to start, and the faults usually wait for them. But first starts have bugs

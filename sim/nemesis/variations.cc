@@ -78,36 +78,7 @@ bool vary_retries(Scenario& scenario, Stream& random) {
   return true;
 }
 
-}  // namespace
-
-bool has_connected_groups(const Scenario& scenario) {
-  return std::any_of(scenario.groups.begin(), scenario.groups.end(), [&](const NodeGroup& group) {
-    if (!group.forwards()) return group.connects();
-    const std::vector<const NodeGroup*> servers = scenario.serving_groups(group);
-    return std::any_of(servers.begin(), servers.end(),
-                       [](const NodeGroup* each) { return !each->traits().independent_nodes; });
-  });
-}
-
-std::string vary_options(Scenario& scenario, Stream& random) {
-  std::string obstacle;
-  const Duration slow_round_trip = round_trip(scenario);
-  for (NodeGroup& group : scenario.groups) {
-    std::optional<NodeGroup> given;
-    if (!scenario.pinned_paths.empty()) given = group;
-    for (NodeVariant& variant : group.variants) {
-      Stream same_draws = random;
-      group.algorithm->options(variant.config).vary(same_draws, slow_round_trip);
-    }
-    group.algorithm->options(group.config).vary(random, slow_round_trip);
-    const std::string pinned = given ? changed_pinned_option(scenario, *given, group) : "";
-    if (pinned.empty()) continue;
-    group = std::move(*given);
-    obstacle = pinned;
-  }
-  return obstacle;
-}
-
+// Gives messages small CPU costs, unless the scenario has costs of its own.
 void vary_cpu(Scenario& scenario, Stream& random) {
   if (scenario.is_pinned("cpu")) return;
   for (const NodeGroup& group : scenario.groups) {
@@ -128,6 +99,7 @@ void vary_cpu(Scenario& scenario, Stream& random) {
   scenario.cpu.cores = CpuOdds::two_cores.happens(random.next()) ? 2 : 1;
 }
 
+// Varies those settings of the network that the scenario leaves at their defaults.
 void vary_network(Scenario& scenario, Stream& random) {
   const NetworkSpec defaults;
   const Duration longest = std::max(max_tolerated_delay(scenario), DelayLimits::min_upper_bound);
@@ -166,12 +138,15 @@ void vary_network(Scenario& scenario, Stream& random) {
   if (fifo) set_unless_pinned(scenario, "network.fifo", scenario.network.fifo, true);
 }
 
+// Makes clients wait indefinitely, so that requests from before a fault stay open after it.
 void disable_client_timeout(Scenario& scenario) {
   if (!scenario.workload || !asks_until_answered(*scenario.workload)) return;
   if (scenario.workload->timeout == Workload{}.timeout)
     set_unless_pinned(scenario, "workload.timeout", scenario.workload->timeout, max_estimated_wait);
 }
 
+// Makes the clients retry sooner, or look for stale state. Ordinary clients leave a server that
+// stops answering writes, and so miss its stale reads.
 void vary_clients(Scenario& scenario, Stream& random) {
   if (scenario.has_template() && !scenario.workload->script) {
     std::uint32_t& at_once = scenario.workload->test_template->at_once;
@@ -187,6 +162,77 @@ void vary_clients(Scenario& scenario, Stream& random) {
     set_unless_pinned(scenario, "workload.spread_reads", workload.spread_reads, true);
   if (!ClientOdds::skips_read_back.happens(random.next()))
     set_unless_pinned(scenario, "workload.read_back", workload.read_back, true);
+}
+
+}  // namespace
+
+std::string_view first_pinned(const Scenario& scenario,
+                              std::initializer_list<std::string_view> paths) {
+  for (const std::string_view path : paths) {
+    if (scenario.is_pinned(path)) return path;
+  }
+  return {};
+}
+
+std::string_view pinned_against_own_pace(const Scenario& scenario) {
+  return first_pinned(scenario, {"duration", "workload.start", "workload.arrivals", "workload.load",
+                                 "workload.retry_after"});
+}
+
+bool has_free_length(const Scenario& scenario) {
+  return may_be_shortened(scenario) && scenario.faults.empty() &&
+         !scenario.workload->has_final_reads_within_duration() && !scenario.is_pinned("duration");
+}
+
+bool has_connected_groups(const Scenario& scenario) {
+  return std::any_of(scenario.groups.begin(), scenario.groups.end(), [&](const NodeGroup& group) {
+    if (!group.forwards()) return group.connects();
+    const std::vector<const NodeGroup*> servers = scenario.serving_groups(group);
+    return std::any_of(servers.begin(), servers.end(),
+                       [](const NodeGroup* each) { return !each->traits().independent_nodes; });
+  });
+}
+
+std::string vary_options(Scenario& scenario, Stream& random) {
+  std::string obstacle;
+  const Duration slow_round_trip = round_trip(scenario);
+  for (NodeGroup& group : scenario.groups) {
+    std::optional<NodeGroup> given;
+    if (!scenario.pinned_paths.empty()) given = group;
+    for (NodeVariant& variant : group.variants) {
+      Stream same_draws = random;
+      group.algorithm->options(variant.config).vary(same_draws, slow_round_trip);
+    }
+    group.algorithm->options(group.config).vary(random, slow_round_trip);
+    const std::string pinned = given ? changed_pinned_option(scenario, *given, group) : "";
+    if (pinned.empty()) continue;
+    group = std::move(*given);
+    obstacle = pinned;
+  }
+  return obstacle;
+}
+
+void vary_settings(Scenario& scenario, const Profile& profile) {
+  Stream random = swarm_stream(scenario.seed, SwarmStream::network_and_options);
+  const bool varies_options = profile.vary_options.happens(random.next());
+  if (profile.network.happens(random.next())) vary_network(scenario, random);
+  if (varies_options) vary_options(scenario, random);
+  Stream cpu_random = swarm_stream(scenario.seed, SwarmStream::cpu);
+  if (profile.cpu_share.happens(cpu_random.next())) vary_cpu(scenario, cpu_random);
+  Stream clients_random = swarm_stream(scenario.seed, SwarmStream::clients);
+  if (profile.no_timeout_share.happens(clients_random.next())) disable_client_timeout(scenario);
+  if (profile.vary_clients.happens(clients_random.next())) vary_clients(scenario, clients_random);
+}
+
+void use_script(Workload& workload, std::vector<ScriptedOperation> operations) {
+  workload.script = std::move(operations);
+  workload.arrivals = (workload.test_template ? Workload::for_template() : Workload{}).arrivals;
+  workload.operations = {};
+  workload.start.reset();
+  workload.stop.reset();
+  workload.final_reads.reset();
+  workload.read_after_restart = false;
+  workload.spread_reads = workload.sticky = workload.read_back = workload.write_once = false;
 }
 
 void shorten_run(Scenario& scenario, Stream& random) {

@@ -1,5 +1,5 @@
 // Varies a scenario around its faults: the algorithms' options, the network, the clients and the
-// length of the run. random_faults.cc decides which runs get each variation, and scenario_odds.h
+// length of the run. The profile says which runs get each variation, and scenario_odds.h
 // has the numbers. No variation changes a value of Scenario::pinned_paths.
 #pragma once
 
@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "sim/base/random.h"
+#include "sim/nemesis/profile.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -17,6 +18,14 @@ template <class T, class Drawn>
 void set_unless_pinned(const Scenario& scenario, std::string_view path, T& setting, Drawn drawn) {
   if (!scenario.is_pinned(path)) setting = std::move(drawn);
 }
+
+// Returns the first of the paths that the command line has pinned, or an empty string.
+std::string_view first_pinned(const Scenario& scenario,
+                              std::initializer_list<std::string_view> paths);
+// Returns a pinned setting that keeps a run from choosing its clients' pace, or an empty string.
+std::string_view pinned_against_own_pace(const Scenario& scenario);
+// Whether a run may take any time that its faults need, longer or shorter than the scenario says.
+bool has_free_length(const Scenario& scenario);
 
 // Whether some group calls another, so that all groups form one system. A balancer and its
 // independent endpoints do not count.
@@ -30,18 +39,12 @@ bool has_connected_groups(const Scenario& scenario);
 // be unsafe. Returns the path of such an option, or an empty string if every draw was kept.
 std::string vary_options(Scenario& scenario, Stream& random);
 
-// Gives messages small CPU costs, unless the scenario has costs of its own.
-void vary_cpu(Scenario& scenario, Stream& random);
+// Varies the network, the options, the CPU and the clients, each in the profile's share of the
+// runs.
+void vary_settings(Scenario& scenario, const Profile& profile);
 
-// Varies those settings of the network that the scenario leaves at their defaults.
-void vary_network(Scenario& scenario, Stream& random);
-
-// Makes clients wait indefinitely, so that requests from before a fault stay open after it.
-void disable_client_timeout(Scenario& scenario);
-
-// Makes the clients retry sooner, or look for stale state. Ordinary clients leave a server that
-// stops answering writes, and so miss its stale reads.
-void vary_clients(Scenario& scenario, Stream& random);
+// Installs the script, and clears the settings whose effects it already contains.
+void use_script(Workload& workload, std::vector<ScriptedOperation> operations);
 
 // Draws a shorter duration, because most bugs appear within an election or two. The run still
 // covers the start of the workload and the scenario's own faults.

@@ -6,6 +6,7 @@
 #include "sim/base/cancellation.h"
 #include "sim/base/text.h"
 #include "sim/nemesis/random_faults.h"
+#include "sim/nemesis/table.h"
 #include "sim/trials/wall_clock.h"
 
 namespace ballast {
@@ -35,6 +36,9 @@ MutationTrial run_mutation_trial(const Scenario& base, const Profile& profile,
                                  std::uint64_t first_seed, std::uint64_t budget) {
   MutationTrial trial;
   const BaselineRuns baseline_runs;
+  if (!profile.only_row.empty() &&
+      row_of_seed({base, profile, baseline_runs}, first_seed).name != profile.only_row)
+    return trial;
   for (std::uint64_t seed = first_seed; trial.events < budget; ++seed) {
     Scenario scenario = with_random_faults(base, profile, seed, baseline_runs);
     // A single run in a retry storm must not cost many times the budget of its trial.
@@ -151,9 +155,15 @@ std::optional<Profile> ablated_profile(std::string_view name) {
       {"no-asynchronous", [](Profile& p) { p.asynchronous_share = {0, 1}; }},
       {"no-short-runs", [](Profile& p) { p.short_run_share = {0, 1}; }},
   };
+  Profile profile = *find_profile("default");
+  for (const NemesisRow& row : nemesis_table()) {
+    if (name != formatted("only-{}", row.name)) continue;
+    profile.title = name;
+    profile.only_row = row.name;
+    return profile;
+  }
   const auto ablation = ablations.find(name);
   if (ablation == ablations.end()) return std::nullopt;
-  Profile profile = *find_profile("default");
   ablation->second(profile);
   return profile;
 }

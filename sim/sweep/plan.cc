@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "sim/base/text.h"
+#include "sim/nemesis/context.h"
 #include "sim/nemesis/random_faults.h"
+#include "sim/nemesis/variations.h"
 #include "sim/output/grid_table.h"
 #include "sim/run/work.h"
 #include "sim/scenario/notes.h"
@@ -29,7 +31,7 @@ std::string decided_line_of(const Scenario& scenario) {
 
 // Dense runs find bugs that others miss, so the user must know if a pinned value rules them out.
 std::optional<Note> no_dense_runs(const Scenario& scenario, const Profile& profile) {
-  const std::string pinned(pinned_against_dense_runs(scenario));
+  const std::string pinned(pinned_against_own_pace(scenario));
   if (pinned.empty() || profile.dense_share.is_zero() || !scenario.faults.empty() ||
       stores_of(scenario).size() != 1 || !scenario.all_have(Ability::instant_start))
     return std::nullopt;

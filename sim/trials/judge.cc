@@ -114,7 +114,7 @@ void add_left_out_runs(const CellPlan& cell, RunRow& row) {
   };
   add("keys that are written once", "no_fresh_keys", baseline.why_no_fresh_keys);
   add("the profile's episodes", "no_episodes",
-      why_no_episodes(cell.scenario, *cell.profile, baseline));
+      why_no_episodes(cell.scenario, *cell.profile, cell.baseline_runs));
 }
 
 }  // namespace

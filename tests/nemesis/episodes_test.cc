@@ -1,6 +1,4 @@
 // The episodes that the nemesis draws.
-#include "sim/nemesis/episodes/episodes.h"
-
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -8,34 +6,50 @@
 #include <set>
 
 #include "sim/nemesis/random_faults.h"
+#include "sim/run/round_trip.h"
+#include "tests/support/needs.h"
+#include "tests/support/scenario_text.h"
 
 using namespace ballast;
 using namespace literals;
 
 namespace {
 
-NemesisContext three_nodes() {
-  NemesisContext context;
-  context.members = context.servers = 3;
-  context.clients = 2;
-  context.inactivity_timeout = 2_s;
-  context.trip_time = 2_ms;
-  context.duration = 30_s;
-  context.rare_writes = {"rename", "Snapshot"};
-  return context;
+Scenario three_nodes(const std::string& config = "{}") {
+  return scenario_from(R"({ "duration": "5s", "disk": { "flush": "1ms" },
+    "nodes": { "server": { "count": 3, "algorithm": "raft", "config": )" +
+                       config + R"( } },
+    "workload": { "clients": 2, "arrivals": { "poisson": "20/s" } } })");
 }
 
-Profile with_only(EpisodeKind kind) {
-  Profile profile = *find_profile("default");
-  profile.episodes = {kind};
+// The runs have nothing but episodes, and at most one further family.
+Profile with_only_episodes(std::string_view name = "default") {
+  Profile profile = *find_profile(name);
+  profile.episode_share = {1, 1};
+  profile.dense_share = profile.restart_share = profile.vary_options = profile.network = {0, 1};
+  profile.write_once_share = profile.asynchronous_share = {0, 1};
   return profile;
 }
 
-std::set<std::string_view> kinds_of_faults(const Profile& profile, const NemesisContext& context) {
+Profile with_only(const std::string& episode) {
+  Profile profile = with_only_episodes();
+  profile.episodes = {episode};
+  return profile;
+}
+
+std::vector<std::vector<Fault>> schedules(const Profile& profile, std::uint64_t seeds,
+                                          const Scenario& scenario = three_nodes()) {
+  const BaselineRuns baseline_runs;
+  std::vector<std::vector<Fault>> all;
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed)
+    all.push_back(with_random_faults(scenario, profile, seed, baseline_runs).faults);
+  return all;
+}
+
+std::set<std::string_view> kinds_of_faults(const Profile& profile) {
   std::set<std::string_view> kinds;
-  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    for (const Fault& fault : draw_episodes(profile, context, Time{}, seed).faults)
-      kinds.insert(name_of(fault.action));
+  for (const std::vector<Fault>& faults : schedules(profile, 100)) {
+    for (const Fault& fault : faults) kinds.insert(name_of(fault.action));
   }
   return kinds;
 }
@@ -43,42 +57,39 @@ std::set<std::string_view> kinds_of_faults(const Profile& profile, const Nemesis
 }  // namespace
 
 TEST_CASE("the lags of a late wake-up outlast its pause, and differ between the links") {
-  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
-    NemesisContext context = three_nodes();
-    context.duration = 1_ms;  // This leaves room for one episode.
-    const std::vector<Fault> faults =
-        draw_episodes(with_only(EpisodeKind::late_wakeup), context, Time{}, seed).faults;
+  for (const std::vector<Fault>& faults : schedules(with_only("late_wakeup"), 50)) {
     const auto pause =
         std::ranges::find_if(faults, [](const Fault& f) { return f.action.is<Pause>(); });
     REQUIRE(pause != faults.end());
-    CHECK(*pause->lasts >= context.inactivity_timeout);
+    CHECK(*pause->lasts >= inactivity_timeout_of(three_nodes()));
     std::set<std::int64_t> lags;
     for (const Fault& fault : faults) {
       const auto* lag = fault.action.get_if<LinkDelay>();
-      if (lag == nullptr || !fault.after) continue;
+      if (lag == nullptr || !fault.after || fault.after->fault != pause->after->fault) continue;
       CHECK(fault.delay <= pause->delay);
       CHECK(fault.delay + lag->add.max() >= pause->delay + *pause->lasts);
       CHECK(*fault.lasts >= lag->add.max());
       lags.insert(lag->add.max().ns);
     }
-    CHECK(lags.size() == context.members);
+    CHECK(lags.size() == 3);
   }
 }
 
 TEST_CASE("episodes use only the profile's families, so Maelstrom's nodes never crash") {
-  const std::set<std::string_view> allowed{Split::name,    Cut::name,         LinkDelay::name,
-                                           LinkClog::name, LinkReorder::name, Pause::name};
-  Profile profile = *find_profile("maelstrom");
-  CHECK(kinds_of_faults(profile, three_nodes()) == allowed);
-  profile.episodes = Profile{}.episodes;
-  CHECK(kinds_of_faults(profile, three_nodes()) == allowed);
+  Profile profile = with_only_episodes("maelstrom");
+  profile.episodes = all_episodes();
+  const std::set<std::string_view> kinds = kinds_of_faults(profile);
+  for (const std::string_view each : {Split::name, Cut::name, LinkClog::name, Pause::name})
+    CHECK(kinds.contains(each));
+  for (const std::string_view each : {Crash::name, CrashAtWrite::name, LinkReplay::name,
+                                      FireTimer::name, ClockJump::name, RateChange::name})
+    CHECK_FALSE(kinds.contains(each));
 }
 
 TEST_CASE("a fault of an episode never waits for one that the profile has ruled out") {
-  Profile profile = *find_profile("default");
+  Profile profile = with_only_episodes();
   std::erase(profile.families, Family::delay);
-  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    const std::vector<Fault> faults = draw_episodes(profile, three_nodes(), Time{}, seed).faults;
+  for (const std::vector<Fault>& faults : schedules(profile, 100)) {
     for (const Fault& fault : faults) {
       if (fault.after) CHECK(std::ranges::count(faults, fault.after->fault, &Fault::id) == 1);
     }
@@ -86,58 +97,52 @@ TEST_CASE("a fault of an episode never waits for one that the profile has ruled 
 }
 
 TEST_CASE("a profile is refused if its share of episodes would have no effect") {
-  Profile profile = with_only(EpisodeKind::rare_write);
+  CHECK_FALSE(with_only("no_such_episode").problem().empty());
+  Profile profile = with_only("rare_write");
   CHECK(profile.problem().empty());
   std::erase(profile.families, Family::torn);
   CHECK_FALSE(profile.problem().empty());
 }
 
-TEST_CASE("crashes wait for the rare kinds of writes, and a node without a disk gets none") {
-  const Profile profile = with_only(EpisodeKind::rare_write);
-  NemesisContext context = three_nodes();
+TEST_CASE("crashes wait for the rare kinds of writes" * needs({"raft"})) {
   std::set<std::string> kinds;
-  for (const Fault& fault : draw_episodes(profile, context, Time{}, 1).faults) {
-    if (const auto* crash = fault.action.get_if<CrashAtWrite>()) kinds.insert(crash->of);
+  for (const std::vector<Fault>& faults : schedules(with_only("rare_write"), 20)) {
+    for (const Fault& fault : faults) {
+      if (const auto* crash = fault.action.get_if<CrashAtWrite>()) kinds.insert(crash->of);
+    }
   }
-  CHECK(kinds == std::set<std::string>{"Snapshot", "rename"});
-  context.rare_writes.clear();
-  CHECK_FALSE(has_episodes(profile, context));
+  CHECK(kinds.contains("replace"));
+  CHECK_FALSE(kinds.contains("Entry"));
 }
 
-TEST_CASE("the times of episodes scale with the timeout and the round trip") {
-  for (const EpisodeKind kind : Profile{}.episodes) {
-    CAPTURE(name_of(kind));
-    const auto mean_fault_count = [&](std::int64_t divisor) {
-      NemesisContext context = three_nodes();
-      for (Duration* each : {&context.inactivity_timeout, &context.trip_time, &context.duration})
-        *each = *each / divisor;
-      std::size_t faults = 0;
-      for (std::uint64_t seed = 1; seed <= 100; ++seed)
-        faults += draw_episodes(with_only(kind), context, Time{}, seed).faults.size();
-      return static_cast<double>(faults) / 100;
+TEST_CASE("the times of episodes scale with the timeout") {
+  for (const std::string& episode : all_episodes()) {
+    CAPTURE(episode);
+    const auto mean_fault_count = [&](const std::string& config) {
+      std::size_t count = 0;
+      for (const auto& faults : schedules(with_only(episode), 100, three_nodes(config)))
+        count += faults.size();
+      return static_cast<double>(count) / 100;
     };
-    CHECK(mean_fault_count(1) > 10);  // Fifteen timeouts have room for several episodes.
-    CHECK(mean_fault_count(100) == doctest::Approx(mean_fault_count(1)).epsilon(0.1));
+    const double usual = mean_fault_count("{}");
+    CHECK(usual > 6);  // A run has room for several episodes.
+    CHECK(mean_fault_count(R"({ "election_timeout": ["450ms", "900ms"] })") ==
+          doctest::Approx(usual).epsilon(0.25));
   }
 }
 
 TEST_CASE("a rotating quorum has another node away in each turn, and draws its kinds evenly") {
-  NemesisContext context = three_nodes();
-  context.duration = 1_ms;  // This leaves room for one episode.
-  context.record_kinds = {"Entry", "Vote"};
-  context.message_kinds = {"Append"};
-  const Profile profile = with_only(EpisodeKind::rotating_quorum);
   std::map<std::string, int> ends_by_kind;
   std::set<Unflushed> crashes;
-  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+  for (const std::vector<Fault>& faults : schedules(with_only("rotating_quorum"), 1000)) {
     const Fault* last_turn = nullptr;
-    const std::vector<Fault> faults = draw_episodes(profile, context, Time{}, seed).faults;
     for (const Fault& fault : faults) {
+      if (!fault.after && fault.id.empty()) continue;  // This is of the further family.
       if (fault.action.is<Crash>()) crashes.insert(fault.action.get<Crash>().unflushed);
       if (!fault.action.is<Split>()) continue;
       if (fault.until) ++ends_by_kind[fault.until->of];
-      if (last_turn != nullptr) {
-        REQUIRE(fault.after);
+      if (fault.after) {
+        REQUIRE(last_turn != nullptr);
         CHECK(fault.after->fault == last_turn->id);
         CHECK(fault.after->point == FaultBoundary::end);
         CHECK(fault.action.get<Split>().with != last_turn->action.get<Split>().with);
@@ -146,9 +151,7 @@ TEST_CASE("a rotating quorum has another node away in each turn, and draws its k
     }
   }
   CHECK(crashes == std::set{Unflushed::lost, Unflushed::prefix});
-  REQUIRE(ends_by_kind.size() == 3);
+  REQUIRE(ends_by_kind.size() > 3);
   for (const auto& each : ends_by_kind)
-    CHECK(each.second == doctest::Approx(ends_by_kind["Append"]).epsilon(0.25));
-  context.members = context.servers = 2;
-  CHECK_FALSE(has_episodes(profile, context));
+    CHECK(each.second == doctest::Approx(ends_by_kind["AppendEntries"]).epsilon(0.3));
 }

@@ -1,6 +1,4 @@
 // The schedules that the nemesis generates.
-#include "sim/nemesis/nemesis.h"
-
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -8,6 +6,7 @@
 #include <set>
 
 #include "sim/fault/fault.h"
+#include "sim/nemesis/families.h"
 #include "sim/nemesis/random_faults.h"
 
 using namespace ballast;
@@ -23,6 +22,11 @@ NemesisContext context() {
   a.duration = 10_s;
   a.timers = {"election", "heartbeat"};
   return a;
+}
+
+std::vector<Fault> draw_fault_schedule(const Profile& profile, const NemesisContext& context,
+                                       std::uint64_t seed) {
+  return faults_of_families(enabled_families(profile, seed), profile, context, seed);
 }
 
 std::string text(const std::vector<Fault>& faults) {
@@ -93,19 +97,6 @@ TEST_CASE("in each run whole families are off, and each is on in some") {
     CHECK(on[family] > 80);  // expected: 176 of 1000, with a standard deviation of 12
     CHECK(on[family] < 270);
   }
-}
-
-TEST_CASE("event-driven faults have their share of the schedules, and little company") {
-  const Profile profile = *find_profile("default");
-  int schedules = 0;
-  for (std::uint64_t seed = 1; seed <= 900; ++seed) {
-    const std::vector<Family> families = enabled_families(profile, seed);
-    if (families.empty() || families.back() != Family::event_driven) continue;
-    ++schedules;
-    CHECK(families.size() <= 2);
-  }
-  CHECK(schedules > 390);  // 450 are expected, with a standard deviation of 15.
-  CHECK(schedules < 510);
 }
 
 TEST_CASE("the operator and bursts of timers come only where the algorithm needs them") {

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "sim/nemesis/table.h"
 #include "sim/scenario/cross_validation.h"
 #include "sim/scenario/json.h"
 #include "tests/support/needs.h"
@@ -30,7 +31,7 @@ const std::string with_clients =
 // Collects the durations that the seeds draw, with all other variation disabled.
 std::set<std::int64_t> drawn_lengths(const Scenario& base, Ratio shorter = {1, 1}) {
   Profile profile = *find_profile("default");
-  profile.vary_options = profile.network = profile.write_once_share = {0, 1};
+  profile.vary_options = profile.network = profile.write_once_share = profile.vary_clients = {0, 1};
   profile.dense_share = profile.episode_share = {0, 1};
   profile.short_run_share = shorter;
   std::set<std::int64_t> all;
@@ -61,7 +62,7 @@ TEST_CASE("random variation of the longest durations does not overflow") {
 
 TEST_CASE("a rotating quorum also waits for messages that a run without faults lacks") {
   Profile profile = *find_profile("default");
-  profile.episodes = {EpisodeKind::rotating_quorum};
+  profile.episodes = {"rotating_quorum"};
   const Scenario base = swept(with_clients);
   const BaselineRuns baseline_runs;
   std::set<std::string> awaited;
@@ -76,7 +77,7 @@ TEST_CASE("a rotating quorum also waits for messages that a run without faults l
 
 TEST_CASE("only a group that forms quorums gets a rotating quorum" * needs({"endpoint"})) {
   Profile profile = *find_profile("default");
-  profile.episodes = {EpisodeKind::rotating_quorum};
+  profile.episodes = {"rotating_quorum"};
   const auto has_episodes = [&](const std::string& group) {
     const Scenario base =
         scenario_from(R"({ "duration": "10s", "nodes": { "server": { "count": 3, )" + group +
@@ -164,7 +165,8 @@ TEST_CASE("a scenario that would end before its first episode gets other faults"
   base.duration = inactivity_timeout_of(base) * 2;
   const BaselineRuns baseline_runs;
   for (std::uint64_t seed = 1; seed <= 20; ++seed)
-    CHECK(style_of_run(base, *find_profile("default"), seed, baseline_runs) == RunStyle::families);
+    CHECK(row_of_seed({base, *find_profile("default"), baseline_runs}, seed).share !=
+          WorkShare::episodes);
 }
 
 TEST_CASE("a run is not shortened if its duration matters") {

@@ -284,14 +284,16 @@ CommandSpec bugs_spec() {
       "  no-triggered     faults fire at random times only, never on an event such as a vote\n"
       "  no-event-driven  no run has the bursts of faults that begin and end at events\n"
       "  no-episodes      no run has episodes, which are short sequences of related faults\n"
-      "  no-dense         no run is small and dense, with an election every few message delays\n"
+      "  no-dense         no run forces an election every few message delays\n"
       "  no-write-once    no run writes each key once and reads all keys in the end\n"
       "  no-event-cap     faults go on however many events they cause\n"
       "  no-clients       clients never stick to a server, spread their reads or read back\n"
       "  no-targets       faults hit random nodes, never a role such as the leader\n"
       "  no-options       runs do not vary the algorithm's options or the network\n"
       "  no-asynchronous  no run draws delays so widely that any message may arrive next\n"
-      "  no-short-runs    no run ends early",
+      "  no-short-runs    no run ends early\n\n"
+      "--profile only-ROW gives one row of the table of random faults all runs, as only-failover\n"
+      "does. A mutant whose scenario it does not suit gets no run.",
       {choice_option<BugsAction>("ACTION", "List the mutants, run them, or show their scenarios",
                                  Occurs::once),
        {"ID", "", "Ids of mutants, or prefixes such as raft.; default all", Occurs::any_number},

@@ -53,8 +53,6 @@ void drop_clients(Search& search);
 
 // --- workload.cc ---------------------------------------------------------------------------------
 
-// Installs the script, and clears the settings whose effects it already contains.
-void use_script(Workload& workload, std::vector<ScriptedOperation> operations);
 // Replaces a random workload with the list of the operations that it began.
 void script_operations(Search& search);
 // An overwrite hides the loss of an earlier write, so that most runs with the bug look correct.

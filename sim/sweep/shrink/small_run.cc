@@ -9,6 +9,7 @@
 #include <set>
 
 #include "sim/base/wide.h"
+#include "sim/nemesis/variations.h"
 #include "sim/run/metrics/failure_table.h"
 #include "sim/sweep/shrink/passes.h"
 #include "sim/sweep/shrink/pilot.h"

@@ -7,6 +7,8 @@
 #include "sim/base/sort.h"
 #include "sim/nemesis/odds.h"
 #include "sim/nemesis/random_faults.h"
+#include "sim/nemesis/schedule.h"
+#include "sim/nemesis/variations.h"
 #include "sim/scenario/network.h"
 #include "sim/sweep/shrink/passes.h"
 #include "sim/sweep/shrink/recorded_items.h"
@@ -87,17 +89,6 @@ Scenario with_revealing_workload(const Search& search, Operation update, Stream 
 }
 
 }  // namespace
-
-void use_script(Workload& workload, std::vector<ScriptedOperation> operations) {
-  workload.script = std::move(operations);
-  workload.arrivals = (workload.test_template ? Workload::for_template() : Workload{}).arrivals;
-  workload.operations = {};
-  workload.start.reset();
-  workload.stop.reset();
-  workload.final_reads.reset();
-  workload.read_after_restart = false;
-  workload.spread_reads = workload.sticky = workload.read_back = workload.write_once = false;
-}
 
 void script_operations(Search& search) {
   if (!search.scenario().workload || search.scenario().workload->script) return;

@@ -8,7 +8,7 @@
 
 #include "algorithms/common/detector.h"
 #include "algorithms/detection/swim/swim.h"
-#include "sim/nemesis/nemesis.h"
+#include "sim/nemesis/families.h"
 #include "sim/run/run.h"
 #include "tests/support/bench.h"
 #include "tests/support/read_text.h"

@@ -4,7 +4,7 @@
 //
 // Timeouts are far longer than a round trip, so a fault at a random time would hardly ever fall
 // between an election and the first commit. Slow links stretch that window.
-#include "sim/nemesis/episodes/episode.h"
+#include "sim/nemesis/episode.h"
 
 namespace ballast {
 namespace {
@@ -41,6 +41,8 @@ struct DeposalOdds {
 class LeaderChangesEpisode : Episode {
  public:
   using Episode::Episode;
+  static constexpr Hunt hunt = Hunt::both;
+  static bool suits(const NemesisContext& context) { return has_peers(context); }
 
   EpisodeSchedule generate() {
     using Odds = LeaderChangeOdds;
@@ -97,10 +99,8 @@ class LeaderChangesEpisode : Episode {
   }
 };
 
+const RegisterRow leader_changes_row(row_of_episodes<LeaderChangesEpisode>("leader_changes", 3,
+                                                                           Family::partition));
+
 }  // namespace
-
-EpisodeSchedule draw_leader_changes(const EpisodeSlot& slot) {
-  return LeaderChangesEpisode(slot).generate();
-}
-
 }  // namespace ballast

@@ -3,7 +3,7 @@
 //
 // Nobody knows how long a recovery takes. So the second fault waits for a number of events at the
 // recovering node, which fits a small algorithm as well as a server that starts for seconds.
-#include "sim/nemesis/episodes/episode.h"
+#include "sim/nemesis/episode.h"
 
 namespace ballast {
 namespace {
@@ -41,6 +41,8 @@ struct InterruptionOdds {
 class RecoveryEpisode : Episode {
  public:
   using Episode::Episode;
+  static constexpr Hunt hunt = Hunt::both;
+  static bool suits(const NemesisContext&) { return true; }
 
   EpisodeSchedule generate() {
     using Kind = RecoveryOdds::Kind;
@@ -143,8 +145,7 @@ class RecoveryEpisode : Episode {
   }
 };
 
+const RegisterRow recovery_row(row_of_episodes<RecoveryEpisode>("recovery", 2, Family::crash));
+
 }  // namespace
-
-EpisodeSchedule draw_recovery(const EpisodeSlot& slot) { return RecoveryEpisode(slot).generate(); }
-
 }  // namespace ballast

@@ -1,4 +1,4 @@
-#include "sim/nemesis/episodes/episode.h"
+#include "sim/nemesis/episode.h"
 
 #include "sim/base/sentence.h"
 
@@ -12,15 +12,6 @@ struct SharedEpisodeOdds {
 };
 
 }  // namespace
-
-Fault& Episode::add_fault(Time at, FaultAction action, Duration lasts) {
-  Fault& fault = faults_.emplace_back();
-  fault.at = std::max(at, Time{});
-  fault.optional = true;
-  if (has_duration(action)) fault.lasts = std::max(lasts, Duration{1});
-  fault.action = std::move(action);
-  return fault;
-}
 
 Fault& Episode::add_fault_at_event(Time at, Selector nodes, std::uint64_t nth, FaultAction action,
                                    Duration lasts) {

@@ -3,7 +3,7 @@
 // messages. Here each link gets a lag of its own that outlasts the pause. The backlog then arrives
 // with its original spacing, while the clients are prompt, and the node acts on a world that is
 // long gone.
-#include "sim/nemesis/episodes/episode.h"
+#include "sim/nemesis/episode.h"
 
 namespace ballast {
 namespace {
@@ -27,6 +27,8 @@ struct LateWakeupOdds {
 class LateWakeupEpisode : Episode {
  public:
   using Episode::Episode;
+  static constexpr Hunt hunt = Hunt::stale_reads;
+  static bool suits(const NemesisContext& context) { return has_peers(context); }
 
   EpisodeSchedule generate() {
     using Odds = LateWakeupOdds;
@@ -65,10 +67,8 @@ class LateWakeupEpisode : Episode {
   }
 };
 
+const RegisterRow late_wakeup_row(row_of_episodes<LateWakeupEpisode>("late_wakeup", 2,
+                                                                     Family::pause));
+
 }  // namespace
-
-EpisodeSchedule draw_late_wakeup(const EpisodeSlot& slot) {
-  return LateWakeupEpisode(slot).generate();
-}
-
 }  // namespace ballast

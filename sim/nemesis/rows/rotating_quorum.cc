@@ -5,7 +5,7 @@
 //
 // A turn often ends at a record or a message. Its *kind* is drawn evenly, so a vote or a snapshot
 // ends as many turns as the far more frequent appends and heartbeats do.
-#include "sim/nemesis/episodes/episode.h"
+#include "sim/nemesis/episode.h"
 
 namespace ballast {
 namespace {
@@ -26,6 +26,10 @@ struct RotationOdds {
 class RotatingQuorumEpisode : Episode {
  public:
   using Episode::Episode;
+  static constexpr Hunt hunt = Hunt::lost_writes;
+  static bool suits(const NemesisContext& context) {
+    return context.members > 2 && context.forms_quorums;
+  }
 
   // Each turn follows the end of the last, and so may begin long before its `at`.
   EpisodeSchedule generate() {
@@ -66,10 +70,8 @@ class RotatingQuorumEpisode : Episode {
   }
 };
 
+const RegisterRow rotating_quorum_row(row_of_episodes<RotatingQuorumEpisode>("rotating_quorum", 2,
+                                                                             Family::partition));
+
 }  // namespace
-
-EpisodeSchedule draw_rotating_quorum(const EpisodeSlot& slot) {
-  return RotatingQuorumEpisode(slot).generate();
-}
-
 }  // namespace ballast

@@ -1,11 +1,13 @@
-// The family `event_driven`: faults that begin and end at events. A short fault between two
+// The row `at_events`: faults that begin and end at events. A short fault between two
 // particular messages does what a long one at a random time hardly ever does.
 //
 // The faults come in bursts. All faults of a burst are armed at once, and each waits for a
 // different number of events. Faults are therefore frequent when events are, as during an election.
 #include <algorithm>
 
+#include "sim/nemesis/families.h"
 #include "sim/nemesis/fault_draws.h"
+#include "sim/nemesis/wide_run.h"
 
 namespace ballast {
 namespace {
@@ -225,14 +227,24 @@ class EventDrivenGenerator : FaultDraws {
   }
 
   std::vector<Kind> weighted_kinds_;  // A kind of weight n appears n times.
-  std::vector<Fault> faults_;
 };
 
-}  // namespace
-
-std::vector<Fault> event_driven_faults(const Profile& profile, const NemesisContext& context,
-                                       std::uint64_t seed) {
-  return EventDrivenGenerator(profile, context, seed).schedule();
+void draw_at_events(Scenario& scenario, const Swept& swept) {
+  const std::uint64_t seed = scenario.seed;
+  draw_spread_run(scenario, swept, [&](const NemesisContext& context) {
+    Stream random(seed, Purpose::nemesis, NemesisStream::extra_family);
+    std::vector<Fault> faults =
+        faults_of_families(extra_family(swept.profile, random), swept.profile, context, seed);
+    faults.append_range(EventDrivenGenerator(swept.profile, context, seed).schedule());
+    return faults;
+  });
 }
 
+const RegisterRow at_events_row({.name = "at_events",
+                                 .share = WorkShare::event_driven,
+                                 .needed_family = Family::event_driven,
+                                 .cost = cost_of_spread_run,
+                                 .draw = draw_at_events});
+
+}  // namespace
 }  // namespace ballast

@@ -1,14 +1,53 @@
-// The faults of a dense run. The bugs of replicated logs need several leaders in a row that each
+// The row `forced_elections`. The bugs of replicated logs need several leaders in a row that each
 // get one or two messages through. Faults that wait for timeouts hardly ever arrange that, so these
 // force the elections, and change the links as fast as messages travel.
 #include <algorithm>
 
-#include "sim/base/assert.h"
 #include "sim/base/sort.h"
 #include "sim/nemesis/fault_draws.h"
+#include "sim/nemesis/fresh_keys.h"
+#include "sim/nemesis/scenario_odds.h"
+#include "sim/nemesis/schedule.h"
+#include "sim/nemesis/variations.h"
+#include "sim/run/round_trip.h"
+#include "sim/scenario/offered_load.h"
 
 namespace ballast {
 namespace {
+
+// A dense run is short, and packs many elections into that time.
+// A trip is the usual time of one exchange between the nodes; see NemesisContext::trip_time.
+struct DenseRunOdds {
+  // Most runs shrink the store to Baseline::min_store_nodes, where fewer faults must coincide.
+  static constexpr Ratio keeps_node_count{1, 3};
+  // Some code needs time to start, so some runs wait until the baseline had its first answer.
+  static constexpr Ratio waits_for_first_answer{1, 4};
+  // If elections cannot be forced, a run is too short to replace a lost leader. So its clients
+  // begin this many trips before the faults, which then have some acknowledged writes to endanger.
+  static constexpr std::int64_t head_start_without_elections = 20;
+  // Clients in an open loop send at this rate.
+  static constexpr UniformRange requests_per_trip{1, 2};
+  // Clients in a closed loop hardly think, and retry after one to two usual latencies.
+  static constexpr UniformRange sessions{2, 5};
+  static constexpr Ratio think_time_in_trips{1, 8};
+  static constexpr std::int64_t max_latencies_before_retry = 2;
+  // The run goes on after the last election, so that clients see the last leader's data.
+  static constexpr std::int64_t trips_after_last_election = 12;
+  // A longer run writes more keys. So a server's turn in the final reads takes this fraction of the
+  // run, divided by the number of clients, plus some trips for its election.
+  static constexpr Ratio turn_share_of_run{1, 2};
+  static constexpr std::int64_t extra_trips_per_turn = 10;
+};
+
+struct DenseRunParams {
+  std::vector<NodeId> nodes;
+  Time start;
+  int kind = 0;
+};
+struct DenseSchedule {
+  std::vector<Fault> faults;
+  Time end;  // The last election is forced at this time, after the rounds.
+};
 
 struct RoundOdds {
   // A run has rounds of forced elections and link faults, or else crashes nodes at one disk write
@@ -129,7 +168,7 @@ class DenseGenerator : FaultDraws {
 
   DenseSchedule schedule() {
     force_election(planned_until_ + Fault::min_firing_gap, any_node());
-    if (chooses_rounds()) {
+    if (params_.kind != 2) {
       plan_rounds();
       for (auto round = rounds_.cbegin(); round != rounds_.cend(); ++round) {
         rounds_are_terms_ ? add_term(round) : add_unstructured_round(*round);
@@ -154,12 +193,6 @@ class DenseGenerator : FaultDraws {
     Duration length;
     NodeId candidate;
   };
-
-  bool chooses_rounds() {
-    if (params_.nodes.size() == 1) return chance(RoundOdds::single_node_has_rounds);
-    return !chance(context_.has_threads ? RoundOdds::write_crashes_with_threads
-                                        : RoundOdds::write_crashes);
-  }
 
   // Draws each round's length and candidate. This comes before the faults, because add_term()
   // delays messages until the same node's next election.
@@ -209,6 +242,12 @@ class DenseGenerator : FaultDraws {
     const Time cut_at =
         start + draw_time_between(time_of_trips(TermOdds::min_trips_before_cut), length);
     const Duration lasts = start + length - cut_at + draw(TermOdds::cut_beyond_term);
+    if (params_.kind == 3 && chance({3, 4})) {
+      Administer change = fault_on<Administer>(Selector::of({candidate}));
+      change.command = coin_flip() ? Administration::remove : Administration::add_voter;
+      change.node = Selector::of({any_node()});
+      add_fault(cut_at - draw_time_up_to(context_.trip_time), change);
+    }
     const NodeId peer = any_node();
     Nodes peers = random_peers(candidate, TermOdds::cuts_each_peer);
     const bool is_small = params_.nodes.size() <= TermOdds::max_small_group;
@@ -269,9 +308,10 @@ class DenseGenerator : FaultDraws {
       candidate_side.push_back(other_side[random_.below(other_side.size())]);
       std::erase(other_side, candidate_side.back());
     }
-    if (!other_side.empty() && !percent_chance(clog_percent_))
-      return add_fault(at, Partition{{Selector::of(candidate_side), Selector::of(other_side)}},
-                       lasts);
+    if (!other_side.empty() && !percent_chance(clog_percent_)) {
+      add_fault(at, Partition{{Selector::of(candidate_side), Selector::of(other_side)}}, lasts);
+      return;
+    }
     add_cut_or_clog(candidate_side, other_side, at, lasts);
     add_cut_or_clog(other_side, candidate_side, at, lasts);
   }
@@ -336,14 +376,6 @@ class DenseGenerator : FaultDraws {
     add_fault(at, FireTimer{Selector::of({node}), {}, timer_repetitions_});
   }
 
-  void add_fault(Time at, FaultAction action, std::optional<Duration> lasts = {}) {
-    Fault& fault = faults_.emplace_back();
-    fault.at = at;
-    fault.optional = true;
-    fault.lasts = lasts;
-    fault.action = std::move(action);
-  }
-
   bool percent_chance(int share) { return static_cast<int>(random_.below(100)) < share; }
   NodeId any_node() { return params_.nodes[random_.below(params_.nodes.size())]; }
   // Includes each other node with the given probability.
@@ -358,10 +390,9 @@ class DenseGenerator : FaultDraws {
   const DenseRunParams& params_;
   Time planned_until_;
   std::vector<Round> rounds_;
-  std::vector<Fault> faults_;
 
   // The initialisers draw random numbers, so reordering them would give each seed other faults.
-  const bool rounds_are_terms_ = chance(RoundOdds::rounds_are_terms);
+  const bool rounds_are_terms_ = params_.kind == 0 || params_.kind == 3;
   const Duration typical_round_length_ = draw(RoundOdds::typical_length);
   const int max_term_trips_ = pick(TermOdds::max_trips);
   const std::uint64_t timer_repetitions_ =
@@ -383,12 +414,99 @@ class DenseGenerator : FaultDraws {
   const int operator_command_percent_ = context_.takes_commands ? pick(RoundMixOdds::commands) : 0;
 };
 
-}  // namespace
-
-DenseSchedule dense_faults(const Profile& profile, const NemesisContext& context,
-                           const DenseRunParams& params, std::uint64_t seed) {
-  SIM_ASSERT(!params.nodes.empty(), "a dense run has a node to elect");
-  return DenseGenerator(profile, context, params, seed).schedule();
+// Requests must reach leaders that last for only one round, so the clients retry quickly in a
+// closed loop. If the scenario fixes their retries, one lost request would block a session for the
+// whole run. Such clients get an open loop.
+void speed_up_clients(Scenario& scenario, Time start, Duration trip_time, Duration latency,
+                      Stream& random) {
+  Workload& workload = *scenario.workload;
+  workload.start = start - Time{};
+  if (!asks_until_answered(workload) || workload.retry_after != Workload{}.retry_after) {
+    workload.arrivals = Poisson{Rate{DenseRunOdds::requests_per_trip.draw(random), trip_time}};
+    return;
+  }
+  const Duration usual_latency = std::max(trip_time, latency);
+  const Duration retry_delay = log_uniform_time(
+      random, usual_latency, usual_latency * DenseRunOdds::max_latencies_before_retry);
+  workload.retry_after = std::min(*workload.retry_after, retry_delay);
+  const Duration think = scale_time(trip_time, DenseRunOdds::think_time_in_trips);
+  const auto sessions = static_cast<std::uint32_t>(DenseRunOdds::sessions.draw(random));
+  workload.arrivals = Closed{.think = Distribution::constant(think), .total = sessions};
 }
 
+template <int kind>
+void draw_forced_elections(Scenario& scenario, const Swept& swept) {
+  const Profile& profile = swept.profile;
+  const Baseline& baseline = swept.baseline;
+  Stream random = swarm_stream(scenario.seed, SwarmStream::run_kind);
+  NodeGroup& store = scenario.groups[*baseline.store_group];
+  if (!DenseRunOdds::keeps_node_count.happens(random.next()) && kind != 3)
+    set_unless_pinned(scenario, "nodes." + store.name + ".count", store.count,
+                      baseline.min_store_nodes);
+  if (!profile.vary_options.is_zero()) vary_options(scenario, random);
+  DenseRunParams params{scenario.node_groups()[*baseline.store_group].nodes,
+                        Time{} + scenario.workload->earliest_start(), kind};
+  // A forced election makes one group ready at once, but not a system of several.
+  if (DenseRunOdds::waits_for_first_answer.happens(random.next()) || has_connected_groups(scenario))
+    params.start = baseline.first_answer_at;
+  const NemesisContext context = context_of(scenario, store, baseline);
+  const Duration trip_time = context.trip_time;
+  // Such a store must elect its leader first, which under another seed may take a timeout longer.
+  if (baseline.ignores_forced_elections)
+    params.start = baseline.first_answer_at + inactivity_timeout_of(scenario);
+  speed_up_clients(scenario, params.start, trip_time, baseline.median_latency, random);
+  if (baseline.ignores_forced_elections)
+    params.start += trip_time * DenseRunOdds::head_start_without_elections;
+  DenseSchedule drawn = DenseGenerator(profile, context, params, scenario.seed).schedule();
+  scenario.duration = drawn.end - Time{};
+  add_faults(scenario, std::move(drawn.faults), random);
+  end_faults(scenario, 0);
+  scenario.duration += trip_time * DenseRunOdds::trips_after_last_election;
+  if (baseline.supports_fresh_keys && pins_allow_fresh_keys(scenario) &&
+      profile.write_once_share.happens(random.next())) {
+    const Duration read_time_per_server =
+        scale_time(scenario.duration, DenseRunOdds::turn_share_of_run) / scenario.client_count() +
+        trip_time * DenseRunOdds::extra_trips_per_turn;
+    write_keys_once(scenario, swept, read_time_per_server, random);
+  }
+}
+
+bool suits_forced_elections(const Swept& swept) {
+  const Scenario& scenario = swept.scenario;
+  const std::optional<std::size_t> store = swept.baseline.store_group;
+  return store && !scenario.groups[*store].is_spared && !scenario.check.liveness &&
+         scenario.all_have(Ability::instant_start) && pinned_against_own_pace(scenario).empty();
+}
+
+std::uint64_t cost_of_forced_elections(const Swept&) { return 2000; }
+
+// With these busy clients, the wait for a stuck system would cost a thousand runs.
+const RegisterRow terms_row({.name = "terms",
+                             .share = WorkShare::dense,
+                             .weight = 10,
+                             .suits = suits_forced_elections,
+                             .cost = cost_of_forced_elections,
+                             .draw = draw_forced_elections<0>,
+                             .checks_liveness = false});
+// With these busy clients, the wait for a stuck system would cost a thousand runs.
+const RegisterRow unstructured_row({.name = "unstructured",
+                                    .share = WorkShare::dense,
+                                    .weight = 5,
+                                    .suits = suits_forced_elections,
+                                    .cost = cost_of_forced_elections,
+                                    .draw = draw_forced_elections<1>,
+                                    .checks_liveness = false});
+// With these busy clients, the wait for a stuck system would cost a thousand runs.
+const RegisterRow each_write_row({.name = "each_write",
+                                  .share = WorkShare::dense,
+                                  .weight = 1,
+                                  .suits = suits_forced_elections,
+                                  .cost = cost_of_forced_elections,
+                                  .draw = draw_forced_elections<2>,
+                                  .checks_liveness = false});
+
+const RegisterRow member_changes_row({.name = "member_changes", .share = WorkShare::dense, .weight = 2,
+  .suits = [](const Swept& swept) { return suits_forced_elections(swept) && swept.context().takes_commands; }, .cost = cost_of_forced_elections, .draw = draw_forced_elections<3>, .checks_liveness = false});
+
+}  // namespace
 }  // namespace ballast

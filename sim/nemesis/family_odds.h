@@ -1,6 +1,5 @@
 // The odds with which the nemesis chooses families, and draws the faults of the ordinary ones.
-// Event-driven faults, dense runs and episodes have their odds beside their generators. See odds.h
-// for how to read and change them.
+// The other rows have their odds beside their generators. See odds.h for how to read them.
 #pragma once
 
 #include <array>

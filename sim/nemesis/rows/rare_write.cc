@@ -1,6 +1,6 @@
 // The episode `rare_write`: nodes crash at a rare kind of write, such as a rename or a snapshot. A
 // crash at a random write nearly always hits an append to the log, which is the best tested path.
-#include "sim/nemesis/episodes/episode.h"
+#include "sim/nemesis/episode.h"
 
 namespace ballast {
 namespace {
@@ -21,6 +21,8 @@ struct RareWriteOdds {
 class RareWriteEpisode : Episode {
  public:
   using Episode::Episode;
+  static constexpr Hunt hunt = Hunt::both;
+  static bool suits(const NemesisContext& context) { return !context.rare_writes.empty(); }
 
   EpisodeSchedule generate() {
     using Odds = RareWriteOdds;
@@ -40,10 +42,7 @@ class RareWriteEpisode : Episode {
   }
 };
 
+const RegisterRow rare_write_row(row_of_episodes<RareWriteEpisode>("rare_write", 1, Family::torn));
+
 }  // namespace
-
-EpisodeSchedule draw_rare_write(const EpisodeSlot& slot) {
-  return RareWriteEpisode(slot).generate();
-}
-
 }  // namespace ballast

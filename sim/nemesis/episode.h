@@ -1,14 +1,21 @@
-// The base class of the kinds of episodes. To add a kind, give it a name in EpisodeKind, a file
-// with its generator in this folder, and a row in the table of episodes.cc.
+// An episode is a short sequence of related faults, such as an outage of the leader and a crash of
+// its successor. It needs nothing from the nodes: no facts, and no timers that a fault could fire.
+// Its times are multiples of the nodes' own timeout and round trip. So it serves built-in
+// algorithms, programs and real servers alike. A run repeats one kind of episode.
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "sim/nemesis/episodes/episodes.h"
 #include "sim/nemesis/fault_draws.h"
+#include "sim/nemesis/table.h"
 
 namespace ballast {
+
+struct EpisodeSchedule {
+  std::vector<Fault> faults;
+  Time end;  // The next episode may begin then.
+};
 
 // Describes the place of one episode in its run.
 struct EpisodeSlot {
@@ -19,7 +26,7 @@ struct EpisodeSlot {
   Time start;
 };
 
-// Holds the faults of one episode while its generator draws them.
+// The base class of the generators. A fault whose family the profile lacks is dropped in the end.
 class Episode : protected FaultDraws {
  public:
   explicit Episode(const EpisodeSlot& slot)
@@ -28,9 +35,6 @@ class Episode : protected FaultDraws {
         number_(slot.number) {}
 
  protected:
-  // All faults are optional. A fault whose family the profile lacks is dropped in the end.
-  Fault& add_fault(Time at, FaultAction action, Duration lasts = {});
-
   // Adds a fault that waits, from `at` on, for the nth event at one of the nodes. Its action may
   // name that node as Role::trigger.
   Fault& add_fault_at_event(Time at, Selector nodes, std::uint64_t nth, FaultAction action,
@@ -63,22 +67,39 @@ class Episode : protected FaultDraws {
   }
   static LinkDelay slow_links(Selector from, Selector to, const Distribution& delay);
 
-  // Ends the drawing. The next episode may begin at `end`.
   EpisodeSchedule finish(Time end) { return {std::move(faults_), end}; }
 
   const Time start_;
-  std::vector<Fault> faults_;
 
  private:
   std::uint64_t number_;
 };
 
-// Each of these draws one episode of its kind.
-EpisodeSchedule draw_failover(const EpisodeSlot& slot);
-EpisodeSchedule draw_late_wakeup(const EpisodeSlot& slot);
-EpisodeSchedule draw_recovery(const EpisodeSlot& slot);
-EpisodeSchedule draw_leader_changes(const EpisodeSlot& slot);
-EpisodeSchedule draw_rare_write(const EpisodeSlot& slot);
-EpisodeSchedule draw_rotating_quorum(const EpisodeSlot& slot);
+// What a kind of episode looks for. Stale reads need keys that are read all the time, and lost
+// writes need keys that are never overwritten.
+enum class Hunt : std::uint8_t { stale_reads, lost_writes, both };
+
+void draw_episodes(Scenario& scenario, const Swept& swept,
+                   EpisodeSchedule (*draw)(const EpisodeSlot&), Hunt hunt);
+std::uint64_t cost_of_episodes(const Swept& swept);
+// A run that ends before its first episode would hold without a test.
+bool has_room_for_episodes(const Swept& swept);
+
+inline bool has_peers(const NemesisContext& context) {
+  return (context.targets_all_groups ? context.servers : context.members) > 1;
+}
+
+// `Kind` derives from Episode, and has `hunt`, `suits(context)` and `generate()`.
+template <class Kind>
+NemesisRow row_of_episodes(std::string_view name, std::uint64_t weight, Family needed_family) {
+  const auto suits = [](const Swept& swept) {
+    return Kind::suits(swept.context()) && has_room_for_episodes(swept);
+  };
+  const auto draw = [](Scenario& scenario, const Swept& swept) {
+    draw_episodes(
+        scenario, swept, [](const EpisodeSlot& slot) { return Kind(slot).generate(); }, Kind::hunt);
+  };
+  return {name, WorkShare::episodes, weight, needed_family, suits, cost_of_episodes, draw};
+}
 
 }  // namespace ballast

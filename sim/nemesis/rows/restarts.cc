@@ -1,9 +1,14 @@
-#include "sim/nemesis/restart_runs.h"
-
+// The row `restarts` is for nodes that keep files. Most bugs of real servers lie in their
+// recovery from those files, and show only in a store that has some history: overwritten and
+// deleted keys, several segments, a compaction. The other rows have many faults, but end after a
+// few dozen writes, and a healthy peer repairs a node before its files decide anything.
+//
+// So here busy clients work on a healthy network, and on a single node if possible. Again and again
+// the node is killed, stopped or loses power, and starts again at once. The clients then read
+// everything. The run lasts as long as its requests and recoveries take, whatever the timeouts are.
 #include <algorithm>
 
-#include "sim/base/assert.h"
-#include "sim/nemesis/fault_draws.h"
+#include "sim/nemesis/episode.h"
 #include "sim/nemesis/scenario_odds.h"
 #include "sim/nemesis/variations.h"
 #include "sim/scenario/network.h"
@@ -108,7 +113,7 @@ class RestartGenerator : FaultDraws {
  private:
   using Kind = RestartOdds::Kind;
 
-  // No time of this style derives from a timeout or from a round trip.
+  // No time of this row derives from a timeout or from a round trip.
   static inline const NemesisContext no_context;
 
   Duration time_of(std::uint64_t requests) const {
@@ -153,18 +158,8 @@ class RestartGenerator : FaultDraws {
     add_fault(begin, loss, end - begin);
   }
 
-  Fault& add_fault(Time at, FaultAction action, Duration lasts = {}) {
-    Fault& fault = faults_.emplace_back();
-    fault.at = at;
-    fault.optional = true;
-    if (has_duration(action)) fault.lasts = std::max(lasts, Duration{1});
-    fault.action = std::move(action);
-    return fault;
-  }
-
   const RoundPlan& plan_;
   std::vector<Kind> kinds_;
-  std::vector<Fault> faults_;
   // The initialisers draw random numbers, so reordering them would give each seed other faults.
   const bool hits_all_nodes_ = chance(RestartOdds::hits_all_nodes) && !profile_.all_down.is_zero();
   const Selector damaged_node_ = any_node();
@@ -236,17 +231,15 @@ void fit_into_duration(const Scenario& scenario, RoundPlan& plan) {
                      ((rounds + 1) * static_cast<std::int64_t>(plan.requests_per_round));
 }
 
-}  // namespace
-
-bool allows_restart_runs(const Profile& profile, const Baseline& baseline) {
-  return !profile.restart_share.is_zero() && profile.has(Family::crash) &&
-         !baseline.groups_with_files.empty();
-}
-
-void draw_restart_run(Scenario& scenario, const Profile& profile, const Baseline& baseline,
-                      const RestartBaseline& restarts, bool may_set_pace) {
-  SIM_ASSERT(allows_restart_runs(profile, baseline), "a run of restarts has a group with files");
-  Stream random(scenario.seed, Purpose::swarm, static_cast<std::uint64_t>(SwarmStream::restarts));
+// The run chooses its duration and its clients' pace if it may, and otherwise fits the restarts
+// into the scenario's own. It may make a short trial run.
+void draw_restarts(Scenario& scenario, const Swept& swept) {
+  const Profile& profile = swept.profile;
+  const Baseline& baseline = swept.baseline;
+  const RestartBaseline& restarts = swept.baseline_runs.restarts(swept.scenario, profile);
+  const bool may_set_pace = !scenario.has_template() && !scenario.has_pinned_clients() &&
+                            pinned_against_own_pace(scenario).empty();
+  Stream random = swarm_stream(scenario.seed, SwarmStream::restarts);
   const std::size_t index = choose_group(baseline, random);
   const Abilities abilities = scenario.groups[index].abilities;
   const auto draws_promised = [&](Ability promise) {
@@ -290,4 +283,15 @@ void draw_restart_run(Scenario& scenario, const Profile& profile, const Baseline
                 [&](const Fault& fault) { return fault.at >= Time{} + scenario.duration; });
 }
 
+// Its cost lies in the starts of processes, which events do not count. It is taken to be that of a
+// run of episodes.
+const RegisterRow restarts_row(
+    {.name = "restarts",
+     .share = WorkShare::restarts,
+     .needed_family = Family::crash,
+     .suits = [](const Swept& swept) { return !swept.baseline.groups_with_files.empty(); },
+     .cost = cost_of_episodes,
+     .draw = draw_restarts});
+
+}  // namespace
 }  // namespace ballast

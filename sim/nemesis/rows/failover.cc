@@ -3,7 +3,7 @@
 // survive each fault alone.
 #include <algorithm>
 
-#include "sim/nemesis/episodes/episode.h"
+#include "sim/nemesis/episode.h"
 
 namespace ballast {
 namespace {
@@ -94,6 +94,8 @@ struct LeaseClockOdds {
 class FailoverEpisode : Episode {
  public:
   using Episode::Episode;
+  static constexpr Hunt hunt = Hunt::stale_reads;
+  static bool suits(const NemesisContext& context) { return has_peers(context); }
 
   EpisodeSchedule generate() {
     const Duration lasts = draw(OutageOdds::length);
@@ -229,8 +231,7 @@ class FailoverEpisode : Episode {
   }
 };
 
+const RegisterRow failover_row(row_of_episodes<FailoverEpisode>("failover", 4, Family::partition));
+
 }  // namespace
-
-EpisodeSchedule draw_failover(const EpisodeSlot& slot) { return FailoverEpisode(slot).generate(); }
-
 }  // namespace ballast

@@ -1,11 +1,10 @@
-#include "sim/nemesis/nemesis.h"
+#include "sim/nemesis/families.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "sim/nemesis/episodes/episodes.h"
+#include "sim/nemesis/family_odds.h"
 #include "sim/nemesis/fault_draws.h"
-#include "sim/nemesis/nemesis_odds.h"
 
 namespace ballast {
 namespace {
@@ -466,27 +465,12 @@ FaultAction FamilyGenerator::draw_action(Family family) {
       }
       return draw_link_fault(family);
     case Family::event_driven:
-      break;  // This family has a generator of its own.
+      break;  // This family is a row of its own.
   }
   return Restart{};
 }
 
 }  // namespace
-
-std::string TimeoutMultiples::problem() const {
-  return max < min ? "max must not be less than min" : "";
-}
-
-std::string Profile::problem() const {
-  const bool fits = dense_share.numerator <= dense_share.denominator &&
-                    !(Ratio{dense_share.denominator - dense_share.numerator,
-                            dense_share.denominator} < episode_share);
-  if (!fits) return "dense_share and episode_share must not add up to more than 1";
-  if (episode_share.is_zero() || allows_episodes(*this)) return {};
-  return "episode_share needs a family that one of the episodes uses: partition for failover, "
-         "leader_changes and rotating_quorum, pause for late_wakeup, crash for recovery, or torn "
-         "for rare_write";
-}
 
 std::vector<Family> extra_family(const Profile& profile, Stream& random) {
   std::vector<Family> families = profile.families;
@@ -501,14 +485,7 @@ std::vector<Family> enabled_families(const Profile& profile, std::uint64_t seed)
   std::vector<Family> families = profile.families;
   // Triggered faults are enabled independently of the other families.
   const bool has_triggered = std::erase(families, Family::triggered) > 0;
-  const bool has_event_driven = std::erase(families, Family::event_driven) > 0;
-  Stream special_random(seed, Purpose::nemesis, NemesisStream::special_family);
-  if (profile.event_driven_share.happens(special_random.next()) && has_event_driven) {
-    std::vector<Family> chosen = extra_family(profile, special_random);
-    chosen.push_back(Family::event_driven);
-    std::stable_sort(chosen.begin(), chosen.end());
-    return chosen;
-  }
+  std::erase(families, Family::event_driven);
   if (profile.few_families_share.happens(random.next()) &&
       families.size() > SwarmOdds::few_families_count.max) {
     const std::size_t count = SwarmOdds::few_families_count.draw(random);
@@ -526,11 +503,6 @@ std::vector<Family> enabled_families(const Profile& profile, std::uint64_t seed)
   return families;
 }
 
-std::vector<Fault> draw_fault_schedule(const Profile& profile, const NemesisContext& context,
-                                       std::uint64_t seed) {
-  return faults_of_families(enabled_families(profile, seed), profile, context, seed);
-}
-
 std::vector<Fault> faults_of_families(const std::vector<Family>& families, const Profile& profile,
                                       const NemesisContext& context, std::uint64_t seed) {
   std::vector<Fault> all;
@@ -538,12 +510,7 @@ std::vector<Fault> faults_of_families(const std::vector<Family>& families, const
     const bool for_clients = family == Family::load || family == Family::client;
     if (for_clients && context.clients == 0) continue;
     if (family == Family::operator_ && !context.takes_commands) continue;
-    std::vector<Fault> faults =
-        family == Family::event_driven
-            ? event_driven_faults(profile, context, seed)
-            : FamilyGenerator(profile, context, seed, family).schedule(family);
-    all.insert(all.end(), std::make_move_iterator(faults.begin()),
-               std::make_move_iterator(faults.end()));
+    all.append_range(FamilyGenerator(profile, context, seed, family).schedule(family));
   }
   std::stable_sort(all.begin(), all.end(),
                    [](const Fault& a, const Fault& b) { return a.at.ns < b.at.ns; });
