@@ -25,7 +25,7 @@ RunDemands baseline_demands(const Scenario& scenario) {
 
 // A baseline run stops after this many events. More would refine the estimates, but delay a sweep.
 constexpr std::uint64_t max_baseline_events = 8192;
-// Dense runs and final reads address the nodes one by one, which suits only a small store.
+// Forced elections and final reads address the nodes one by one, which suits only a small store.
 constexpr std::uint32_t max_store_nodes = 9;
 // No smaller group keeps a majority when it loses a node.
 constexpr std::uint32_t min_fault_tolerant_nodes = 3;
@@ -324,10 +324,10 @@ using Activity = std::atomic<const char*>;
 Baseline measure_baseline(const Scenario& original, const Profile& profile, Activity& activity) {
   Baseline baseline;
   activity = "trying a restart of the servers";
-  const bool may_draw_dense_runs =
+  const bool may_draw_busy_runs =
                  !profile.dense_share.is_zero() && original.all_have(Ability::instant_start),
              may_write_keys_once = !profile.write_once_share.is_zero();
-  const bool needs_figures = may_draw_dense_runs || may_write_keys_once ||
+  const bool needs_figures = may_draw_busy_runs || may_write_keys_once ||
                              !profile.event_cap_share.is_zero() ||
                              !profile.episode_share.is_zero() || !profile.restart_share.is_zero();
   if (!may_be_shortened(original) || !original.faults.empty() || original.workload->final_reads ||
@@ -369,11 +369,11 @@ Baseline measure_baseline(const Scenario& original, const Profile& profile, Acti
     baseline.store_group = stores[0].groups[0] - scenario.groups.data();
   if (!baseline.store_group) return baseline;
   const NodeGroup& store = scenario.groups[*baseline.store_group];
-  baseline.min_store_nodes = may_draw_dense_runs && works_with_three_nodes(scenario)
+  baseline.min_store_nodes = may_draw_busy_runs && works_with_three_nodes(scenario)
                                  ? min_fault_tolerant_nodes
                                  : store.count;
   baseline.ignores_forced_elections =
-      may_draw_dense_runs && ignores_forced_elections(scenario, baseline);
+      may_draw_busy_runs && ignores_forced_elections(scenario, baseline);
   const Workload& workload = *scenario.workload;
   if (!may_write_keys_once || !scenario.check.linearizable || !workload.key_names.empty())
     return baseline;

@@ -58,7 +58,7 @@ struct Baseline {
   // Indexes the group that keeps the clients' data. It is empty unless there is exactly one store,
   // and a small one. The fields below are valid only if it is set.
   std::optional<std::size_t> store_group;
-  // A dense run may shrink the store to this size: 3 if it was seen to work so, else its own size.
+  // A busy run may shrink the store to this size: 3 if it was seen to work so, else its own size.
   std::uint32_t min_store_nodes = 0;
   // Whether the store elects a leader only once an election timeout has really passed, even if a
   // fault fires a timer early. Nodes that count ticks, honour a lease or sleep by their own clock

@@ -5,11 +5,7 @@
 namespace ballast {
 namespace {
 
-struct SharedEpisodeOdds {
-  static constexpr LogRange load_factor{2, 10};
-  // A node that is cut off stays in the largest minority, or else alone.
-  static constexpr Ratio keeps_minority{1, 2};
-};
+constexpr LogRange load_burst_factor{2, 10};
 
 }  // namespace
 
@@ -43,20 +39,13 @@ NodeId Episode::other_member(NodeId previous) {
 void Episode::add_load_burst(Time at, Duration lasts) {
   if (context_.clients == 0) return;
   RateChange burst;
-  burst.factor = {draw(SharedEpisodeOdds::load_factor), 1};
+  burst.factor = {draw(load_burst_factor), 1};
   add_fault(at, burst, lasts);
 }
 
 Selector Episode::leader_or_member() {
   return context_.clients > 0 || context_.has_stated_leader ? Selector::of(Role::leader)
                                                             : Selector::of({any_member()});
-}
-
-Split Episode::split_off(const Selector& node) {
-  const bool keeps_minority =
-      minority_has_several_servers() && chance(SharedEpisodeOdds::keeps_minority);
-  return {
-      .sizes = keeps_minority ? Sizes::minority : Sizes::one, .with = node, .nodes = all_servers()};
 }
 
 LinkDelay Episode::slow_links(Selector from, Selector to, const Distribution& delay) {

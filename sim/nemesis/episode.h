@@ -12,11 +12,6 @@
 
 namespace ballast {
 
-struct EpisodeSchedule {
-  std::vector<Fault> faults;
-  Time end;  // The next episode may begin then.
-};
-
 // Describes the place of one episode in its run.
 struct EpisodeSlot {
   const Profile& profile;
@@ -56,18 +51,9 @@ class Episode : protected FaultDraws {
   NodeId other_member(NodeId previous);
   // Without clients no leader can be inferred, so this selects any member unless one is stated.
   Selector leader_or_member();
-  // Cuts the node off from the other servers. In a large group it may keep a minority with it.
-  Split split_off(const Selector& node);
-  template <class Action>
-  static Action on_links(Selector from, Selector to) {
-    Action action;
-    action.from = std::move(from);
-    action.to = std::move(to);
-    return action;
-  }
   static LinkDelay slow_links(Selector from, Selector to, const Distribution& delay);
 
-  EpisodeSchedule finish(Time end) { return {std::move(faults_), end}; }
+  DrawnFaults finish(Time end) { return {std::move(faults_), end}; }
 
   const Time start_;
 
@@ -79,8 +65,8 @@ class Episode : protected FaultDraws {
 // writes need keys that are never overwritten.
 enum class Hunt : std::uint8_t { stale_reads, lost_writes, both };
 
-void draw_episodes(Scenario& scenario, const Swept& swept,
-                   EpisodeSchedule (*draw)(const EpisodeSlot&), Hunt hunt);
+void draw_episodes(Scenario& scenario, const Swept& swept, DrawnFaults (*draw)(const EpisodeSlot&),
+                   Hunt hunt);
 std::uint64_t cost_of_episodes(const Swept& swept);
 // A run that ends before its first episode would hold without a test.
 bool has_room_for_episodes(const Swept& swept);

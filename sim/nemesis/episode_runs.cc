@@ -66,11 +66,11 @@ class EpisodePacker : FaultDraws {
       : FaultDraws(profile, context, seed, NemesisStream::episodes), seed_(seed) {}
 
   // The last episode begins before the end of the context's duration, and may reach beyond it.
-  EpisodeSchedule pack(Time start, EpisodeSchedule (*draw_episode)(const EpisodeSlot&)) {
-    EpisodeSchedule all{{}, start};
+  DrawnFaults pack(Time start, DrawnFaults (*draw_episode)(const EpisodeSlot&)) {
+    DrawnFaults all{{}, start};
     const Duration min_spacing = context_.duration / EpisodeRunOdds::max_episodes;
     for (std::uint64_t number = 0; start < Time{} + context_.duration; ++number) {
-      EpisodeSchedule episode = draw_episode({profile_, context_, seed_, number, start});
+      DrawnFaults episode = draw_episode({profile_, context_, seed_, number, start});
       keep_allowed_faults(episode.faults, profile_);
       std::ranges::move(episode.faults, std::back_inserter(all.faults));
       all.end = episode.end;
@@ -113,11 +113,11 @@ std::uint64_t cost_of_episodes(const Swept& swept) {
 
 // If its length is free, the run ends a timeout after the last episode, so that the clients see the
 // state which that has left.
-void draw_episodes(Scenario& scenario, const Swept& swept,
-                   EpisodeSchedule (*draw)(const EpisodeSlot&), Hunt hunt) {
+void draw_episodes(Scenario& scenario, const Swept& swept, DrawnFaults (*draw)(const EpisodeSlot&),
+                   Hunt hunt) {
   const Profile& profile = swept.profile;
   vary_settings(scenario, profile);
-  Stream random = swarm_stream(scenario.seed, SwarmStream::episodes);
+  Stream random = swarm_stream(scenario.seed, SwarmStream::of_row);
   NemesisContext context = swept.context(scenario);
   const Duration timeout = context.inactivity_timeout;
   const Duration longest = max_length_with_episodes(swept.scenario);
@@ -129,7 +129,7 @@ void draw_episodes(Scenario& scenario, const Swept& swept,
         static_cast<std::int64_t>(EpisodeRunOdds::length_in_timeouts.draw(random));
     context.duration = std::min(start - Time{} + timeout * timeouts, longest);
   }
-  EpisodeSchedule drawn = EpisodePacker(profile, context, scenario.seed).pack(start, draw);
+  DrawnFaults drawn = EpisodePacker(profile, context, scenario.seed).pack(start, draw);
   if (has_free_length(swept.scenario))
     context.duration = scenario.duration = std::min(drawn.end - Time{} + timeout, longest);
   // Episodes do not wait for a server's start, and so their company must not come earlier.

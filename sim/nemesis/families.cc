@@ -16,9 +16,7 @@ class FamilyGenerator : FaultDraws {
                   Family family)
       : FaultDraws(profile, context, seed, NemesisStream::of(family)),
         mean_gap_(draw_mean(profile.interval)),
-        mean_duration_(draw_mean(profile.duration)),
-        process_kill_random_(seed, Purpose::refusal, static_cast<std::uint64_t>(family)),
-        planned_restart_random_(seed, Purpose::planned_restart, 0) {
+        mean_duration_(draw_mean(profile.duration)) {
     if (family == Family::triggered) mean_gap_ = scale_time(mean_gap_, TriggerOdds::gap_factor);
     mean_gap_ = std::max(mean_gap_, context.duration / TimingOdds::max_faults_per_family);
   }
@@ -66,12 +64,10 @@ class FamilyGenerator : FaultDraws {
   }
   // Selects one node or a minority; more if the profile's `all_down` allows it.
   Selector draw_server_set() {
-    using Scope = ScopeOdds::Scope;
-    const Scope scope = pick(ScopeOdds::scopes);
-    if (scope == Scope::minority)
+    if (chance(ScopeOdds::minority))
       return Selector::of(has_nonempty_minority() ? Role::minority : Role::any);
-    if (scope == Scope::beyond_minority && chance(profile_.all_down))
-      return Selector::of(pick(ScopeOdds::beyond_minority));
+    if (chance(ScopeOdds::beyond_minority) && chance(profile_.all_down))
+      return Selector::of(pick(ScopeOdds::larger_sets));
     return draw_server();
   }
   bool has_nonempty_minority() const { return context_.members > 2; }
@@ -88,7 +84,6 @@ class FamilyGenerator : FaultDraws {
   FaultAction draw_gray_failure();
   FaultAction draw_slowdown();
   FaultAction draw_flap();
-  FaultAction draw_triggered_fault();
   FaultAction draw_disk_loss();
 
   // Gives the fault a repeated trigger. A short fault at the right moment is enough, and repetition
@@ -103,7 +98,7 @@ class FamilyGenerator : FaultDraws {
         when.what == TriggerEvent::stated || when.what == TriggerEvent::persisted;
     when.nth = draw(is_frequent ? TriggerOdds::nth_frequent_event : TriggerOdds::nth_rare_event);
     when.repeated = true;
-    if (chance(TriggerOdds::delayed)) {
+    if (coin_flip()) {
       const Duration shortest = TriggerOdds::min_delay;
       const Duration longest =
           scale_time(context_.inactivity_timeout, TriggerOdds::max_delay_in_timeouts) + 2_ns;
@@ -116,9 +111,8 @@ class FamilyGenerator : FaultDraws {
     if (auto* at_write = fault.action.get_if<CrashAtWrite>()) at_write->down = lasts;
     if (auto* crash = fault.action.get_if<Crash>()) {
       crash->keep_memory = context_.is_diskless;
-      crash->refuse = CrashOdds::kills_process_only.happens(process_kill_random_.next()) &&
-                      crash->unflushed == Unflushed::lost;
-      if (crash->refuse && CrashOdds::later_power_loss.happens(process_kill_random_.next()))
+      crash->refuse = crash->unflushed == Unflushed::lost && coin_flip();
+      if (crash->refuse && chance(CrashOdds::later_power_loss))
         crash->power_loss_after = lasts / 2 + 1_ns;
     }
     if (auto* loop = fault.action.get_if<CrashLoop>()) loop->keep_memory = context_.is_diskless;
@@ -133,8 +127,7 @@ class FamilyGenerator : FaultDraws {
   // crashes, because only they spare the majority that holds its state.
   void plan_restarts(std::vector<Fault>& faults) {
     using Odds = PlannedRestartOdds;
-    Stream& random = planned_restart_random_;
-    if (context_.is_diskless || !Odds::schedule.happens(random.next())) return;
+    if (context_.is_diskless || !chance(Odds::schedule)) return;
     // A run without clients ends its faults at a fixed time, which a rolling restart does not have.
     // A schedule gets only one, because several at once would take down a majority.
     bool may_roll = context_.clients > 0;
@@ -143,19 +136,19 @@ class FamilyGenerator : FaultDraws {
       if (crash == nullptr || !fault.lasts) continue;
       const Duration lasts = std::max(*fault.lasts, 1_us);
       const Duration grace =
-          Odds::short_grace.happens(random.next()) ? log_uniform_time(random, 1_us, lasts) : lasts;
-      if (!Odds::rolling.happens(random.next()) || !std::exchange(may_roll, false)) {
+          chance(Odds::short_grace) ? log_uniform_time(random_, 1_us, lasts) : lasts;
+      if (!chance(Odds::rolling) || !std::exchange(may_roll, false)) {
         fault.action = GracefulStop{crash->nodes, grace};
         continue;
       }
       const auto order =
-          static_cast<RestartOrder>(random.below(enumerators(RestartOrder{}).size()));
+          static_cast<RestartOrder>(random_.below(enumerators(RestartOrder{}).size()));
       const Duration per_node = lasts / context_.members + 1_ns;
       fault.action = RollingRestart{.nodes = Selector::all(),
                                     .order = order,
                                     .grace = grace,
                                     .down = per_node,
-                                    .wait = log_uniform_time(random, 1_us, lasts)};
+                                    .wait = log_uniform_time(random_, 1_us, lasts)};
       fault.lasts.reset();
     }
   }
@@ -163,8 +156,6 @@ class FamilyGenerator : FaultDraws {
   // The constructor draws these two at random, so swapping them would give each seed other faults.
   Duration mean_gap_;
   Duration mean_duration_;
-  Stream process_kill_random_;  // Decides whether a crash kills only the process.
-  Stream planned_restart_random_;
   std::optional<TriggerEvent> last_trigger_event_;
 };
 
@@ -180,7 +171,7 @@ FaultAction FamilyGenerator::draw_partition() {
       chance(PartitionOdds::three_parts))
     split.into = 3;
   if (chance(profile_.targeted)) split.with = Selector::of(Role::leader);
-  split.clients = chance(PartitionOdds::splits_clients) && profile_.cuts_clients;
+  split.clients = coin_flip() && profile_.cuts_clients;
   if (hits_other_groups()) split.nodes = all_servers();
   return split;
 }
@@ -190,81 +181,64 @@ FaultAction FamilyGenerator::draw_partition() {
 constexpr std::uint32_t max_listed_nodes = 64;
 
 FaultAction FamilyGenerator::draw_partial_partition() {
-  using Shape = PartialPartitionOdds::Shape;
-  const bool is_large = context_.members > max_listed_nodes;
-  switch (is_large ? Shape::bridge : pick(PartialPartitionOdds::shapes)) {
-    case Shape::ring:
-      return MajoritiesRing{};
-    case Shape::chain:
-      return Chain{};
-    case Shape::star:
-      return Star{};
-    case Shape::constrained_election:
-      return ConstrainedElection{};
-    case Shape::old_leader_bridge:
-      return OldLeaderBridge{};
-    case Shape::two_leaf:
-      return TwoLeaf{};
-    case Shape::bridge:
-      break;
-  }
-  Bridge bridge;
-  bridge.node = draw_server();
-  return bridge;
+  const Bridge bridge{draw_server()};
+  if (context_.members > max_listed_nodes) return bridge;
+  return pick(std::array<FaultAction, 7>{bridge, MajoritiesRing{}, Chain{}, Star{},
+                                         ConstrainedElection{}, OldLeaderBridge{}, TwoLeaf{}});
 }
 
 FaultAction FamilyGenerator::draw_link_fault(Family family) {
   std::optional<Selector> affected_server;
   if (!chance(LinkOdds::all_links)) affected_server = draw_server();
-  const auto on_links = [&](auto action) {
+  const auto on_its_links = [&](auto action) {
     action.nodes = affected_server;
     return action;
   };
   if (family == Family::delay) {
     LinkDelay delay;
-    delay.add = chance(LinkOdds::constant_delay) ? Distribution::constant(draw_effect_time())
-                                                 : Distribution::uniform({}, draw_effect_time());
-    return on_links(delay);
+    delay.add = coin_flip() ? Distribution::constant(draw_effect_time())
+                            : Distribution::uniform({}, draw_effect_time());
+    return on_its_links(delay);
   }
   if (family == Family::loss) {
     LinkLoss loss;
     loss.rate = draw_message_share();
-    if (chance(LinkOdds::correlated_loss))
+    if (coin_flip())
       loss.correlation = Ratio{draw(LinkOdds::loss_correlation_per_mille), 1000}.reduced();
-    return on_links(loss);
+    return on_its_links(loss);
   }
   if (family == Family::duplicate) {
-    if (chance(LinkOdds::late_copies)) {
+    if (coin_flip()) {
       LinkReplay replay;
       replay.rate = draw_message_share();
       replay.delay = Distribution::uniform({}, draw_effect_time() * LinkOdds::late_copy_factor);
-      return on_links(replay);
+      return on_its_links(replay);
     }
     LinkDuplicate duplicate;
     duplicate.rate = draw_message_share();
-    return on_links(duplicate);
+    return on_its_links(duplicate);
   }
   if (family == Family::reorder) {
     LinkReorder reorder;
     reorder.share = draw_message_share();
     reorder.window = draw_effect_time();
-    return on_links(reorder);
+    return on_its_links(reorder);
   }
   if (family == Family::bandwidth) {
     LinkBandwidth bandwidth;
     bandwidth.rate = {draw(LinkOdds::bytes_per_second), 1_s};
     bandwidth.queue = static_cast<std::uint32_t>(draw(LinkOdds::queue_length));
-    return on_links(bandwidth);
+    return on_its_links(bandwidth);
   }
   if (family == Family::corruption) {
     LinkCorrupt corrupt;
     corrupt.rate = draw_message_share();
     corrupt.detected = false;
-    return on_links(corrupt);
+    return on_its_links(corrupt);
   }
   if (has_nonempty_minority() && context_.members <= max_listed_nodes && chance(LinkOdds::swizzle))
     return Swizzle{};
-  return on_links(LinkClog{});
+  return on_its_links(LinkClog{});
 }
 
 FaultAction FamilyGenerator::draw_crash() {
@@ -275,8 +249,7 @@ FaultAction FamilyGenerator::draw_crash() {
     loop.up = draw_effect_time();
     return loop;
   }
-  Crash crash = fault_on<Crash>(draw_server_set());
-  if (chance(CrashOdds::keeps_prefix)) crash.unflushed = Unflushed::prefix;
+  Crash crash = power_loss_of(draw_server_set());
   if (chance(CrashOdds::staggered)) crash.stagger = draw_effect_time();
   return crash;
 }
@@ -284,7 +257,7 @@ FaultAction FamilyGenerator::draw_crash() {
 FaultAction FamilyGenerator::draw_torn_write() {
   if (chance(TornWriteOdds::torn_record)) {
     Crash crash = fault_on<Crash>(Selector::of(Role::unflushed));
-    crash.unflushed = chance(TornWriteOdds::keeps_subset) ? Unflushed::subset : Unflushed::prefix;
+    crash.unflushed = coin_flip() ? Unflushed::subset : Unflushed::prefix;
     crash.torn = Torn::detected;
     return crash;
   }
@@ -342,24 +315,8 @@ FaultAction FamilyGenerator::draw_clock_fault() {
   return drift;
 }
 
-FaultAction FamilyGenerator::draw_triggered_fault() {
-  const Selector target =
-      hits_other_groups() ? draw_server() : Selector::of(pick(TriggerOdds::targets));
-  switch (pick(TriggerOdds::kinds)) {
-    case TriggerOdds::Kind::isolate:
-      return fault_on<Isolate>(target);
-    case TriggerOdds::Kind::pause:
-      return fault_on<Pause>(target);
-    case TriggerOdds::Kind::drop_outbound:
-      return fault_on<DropOutbound>(target);
-    case TriggerOdds::Kind::crash:
-      break;
-  }
-  return fault_on<Crash>(target);
-}
-
 FaultAction FamilyGenerator::draw_disk_loss() {
-  if (chance(OutsideModelOdds::wipe)) return fault_on<Wipe>(Selector::of(Role::any));
+  if (coin_flip()) return fault_on<Wipe>(Selector::of(Role::any));
   return fault_on<Rollback>(Selector::of(Role::any));
 }
 
@@ -392,7 +349,7 @@ FaultAction FamilyGenerator::draw_gray_failure() {
 
 FaultAction FamilyGenerator::draw_slowdown() {
   if (!context_.endpoints.empty() && chance(SlowdownOdds::gray_failure)) return draw_gray_failure();
-  if (chance(SlowdownOdds::slow_disk)) {
+  if (coin_flip()) {
     SlowDisk disk = fault_on<SlowDisk>(draw_server_set());
     disk.flush = Distribution::uniform({}, draw_effect_time());
     return disk;
@@ -445,20 +402,21 @@ FaultAction FamilyGenerator::draw_action(Family family) {
       return operator_command();
     case Family::load: {
       RateChange rate;
-      rate.factor = {draw(ClientFaultOdds::load_factor), 1};
+      rate.factor = {draw(LinkOdds::load_factor), 1};
       return rate;
     }
     case Family::client:
-      if (chance(ClientFaultOdds::crash)) return fault_on<Crash>(Selector::of({any_client()}));
+      if (coin_flip()) return fault_on<Crash>(Selector::of({any_client()}));
       return DoubleSubmit{};
     case Family::triggered:
-      return draw_triggered_fault();
+      return outage_of(hits_other_groups() ? draw_server()
+                                           : Selector::of(pick(TriggerOdds::targets)));
     case Family::amnesia:
       return draw_disk_loss();
     case Family::lying_disk:
       return fault_on<LyingDisk>(draw_server_set());
     case Family::corruption:
-      if (chance(OutsideModelOdds::corrupt_record)) {
+      if (coin_flip()) {
         BitRot rot = fault_on<BitRot>(Selector::of(Role::any));
         rot.on_recovery = Finding::undetected;
         return rot;

@@ -34,12 +34,10 @@ struct TimingOdds {
 
 // Crashes, pauses, slow disks and lying disks may hit several nodes at once.
 struct ScopeOdds {
-  // If `beyond_minority` is drawn, it applies only with the probability Profile::all_down.
-  // Otherwise the fault hits one node.
-  enum class Scope : std::uint8_t { minority, beyond_minority, one_node };
-  static constexpr std::array scopes{Scope::minority, Scope::beyond_minority, Scope::one_node,
-                                     Scope::one_node};
-  static constexpr std::array beyond_minority{Role::majority, Role::random, Role::all};
+  static constexpr Ratio minority{1, 4};
+  // Of the others, this share times Profile::all_down hits more.
+  static constexpr Ratio beyond_minority{1, 3};
+  static constexpr std::array larger_sets{Role::majority, Role::random, Role::all};
 };
 
 struct PartitionOdds {
@@ -50,29 +48,8 @@ struct PartitionOdds {
   // A larger group may fall into three parts, of which none need have a majority.
   static constexpr Ratio three_parts{1, 4};
   static constexpr std::uint32_t min_members_for_three_parts = 5;
-  // Each client joins one part, if the profile has `cuts_clients`.
-  static constexpr Ratio splits_clients{1, 2};
   // A one-way fault cuts a node's links to some peers, or else all its links in one direction.
   static constexpr Ratio one_way_to_some_peers{1, 3};
-};
-
-struct PartialPartitionOdds {
-  enum class Shape : std::uint8_t {
-    ring,
-    chain,
-    star,
-    constrained_election,
-    old_leader_bridge,
-    two_leaf,
-    bridge
-  };
-  static constexpr std::array shapes{Shape::ring,
-                                     Shape::chain,
-                                     Shape::star,
-                                     Shape::constrained_election,
-                                     Shape::old_leader_bridge,
-                                     Shape::two_leaf,
-                                     Shape::bridge};
 };
 
 struct LinkOdds {
@@ -80,18 +57,16 @@ struct LinkOdds {
   static constexpr Ratio all_links{1, 3};
   // A fault loses, copies, reorders or corrupts 1 % to 50 % of the messages on its links.
   static constexpr LogRange affected_per_mille{10, 500};
-  // All messages get the same added delay, or else each gets a random one.
-  static constexpr Ratio constant_delay{1, 2};
-  // Losses come in bursts, or else independently of each other.
-  static constexpr Ratio correlated_loss{1, 2};
+  // Half of the faults that lose messages do so in bursts.
   static constexpr LogRange loss_correlation_per_mille{100, 950};
   // Copies may arrive long after their originals, up to this multiple of TimingOdds::effect_time.
   // By then the receiver may be several elections further.
-  static constexpr Ratio late_copies{1, 2};
   static constexpr std::int64_t late_copy_factor = 10;
   // The family `bandwidth` makes links slow and their queues short.
   static constexpr LogRange bytes_per_second{2'000, 2'000'000};
   static constexpr LogRange queue_length{2, 64};
+  // The family `load` multiplies the rate of requests.
+  static constexpr LogRange load_factor{2, 20};
   // The family `clog` may clog several nodes one after another, in place of a single clog.
   static constexpr Ratio swizzle{1, 3};
 };
@@ -100,11 +75,7 @@ struct CrashOdds {
   // A node crashes several times in a row, which can interrupt its recovery.
   static constexpr Ratio crash_loop{1, 8};
   static constexpr LogRange crashes_per_loop{2, 8};
-  // A prefix of the unflushed records survives.
-  static constexpr Ratio keeps_prefix{1, 2};
-  // Of the other crashes, some kill only the process, and the machine refuses connections. Some of
-  // these machines then lose power halfway through the downtime.
-  static constexpr Ratio kills_process_only{1, 2};
+  // A machine whose process was killed loses power halfway through the downtime.
   static constexpr Ratio later_power_loss{1, 3};
   // The nodes of one crash go down at different times.
   static constexpr Ratio staggered{1, 4};
@@ -123,7 +94,6 @@ struct TornWriteOdds {
   // A node with unflushed records crashes, and one record fails its checksum. The survivors are
   // drawn as a subset, or else as a prefix.
   static constexpr Ratio torn_record{1, 3};
-  static constexpr Ratio keeps_subset{1, 2};
   // The other faults crash a node between the records of one step.
   static constexpr LogRange nth_write{1, 20};
   static constexpr UniformRange kept_records{0, 3};
@@ -146,8 +116,6 @@ struct ClockOdds {
 struct SlowdownOdds {
   // A paused node's clock misses the pause, as in a migrated virtual machine.
   static constexpr Ratio pause_stops_clock{1, 4};
-  // The family `slow` delays flushes, or else gives a node a service time.
-  static constexpr Ratio slow_disk{1, 2};
   // The service time is at most this fraction of TimingOdds::effect_time, so 1 % of the timeout.
   // The node should be slow, not overloaded.
   static constexpr Ratio service_time_factor{1, 300};
@@ -158,18 +126,9 @@ struct SlowdownOdds {
   static constexpr LogRange requests_per_error{1, 16};
 };
 
-struct ClientFaultOdds {
-  // The family `load` multiplies the rate of requests.
-  static constexpr LogRange load_factor{2, 20};
-  // The family `client` crashes a client, or else makes the clients send requests twice.
-  static constexpr Ratio crash{1, 2};
-};
-
 struct TriggerOdds {
   // Most triggers never fire, so the gaps between them shrink to this fraction.
   static constexpr Ratio gap_factor{1, 4};
-  enum class Kind : std::uint8_t { isolate, pause, drop_outbound, crash };
-  static constexpr std::array kinds{Kind::isolate, Kind::pause, Kind::drop_outbound, Kind::crash};
   static constexpr std::array targets{Role::leader, Role::leader, Role::unflushed, Role::any};
   static constexpr std::array events{
       TriggerEvent::uncommitted, TriggerEvent::uncommitted, TriggerEvent::leaderless,
@@ -183,17 +142,8 @@ struct TriggerOdds {
   static constexpr LogRange nth_rare_event{1, 4};
   // A delayed fault hits the consequences of its event. The delay is log-uniform, and its upper
   // bound is a fraction of the timeout.
-  static constexpr Ratio delayed{1, 2};
   static constexpr Duration min_delay = 1_us;
   static constexpr Ratio max_delay_in_timeouts{1, 10};
-};
-
-// These faults break the algorithms' assumptions, by losing durable data or changing it unnoticed.
-struct OutsideModelOdds {
-  // The family `amnesia` wipes a disk, or else rolls it back.
-  static constexpr Ratio wipe{1, 2};
-  // The family `corruption` changes a record on disk, or else messages.
-  static constexpr Ratio corrupt_record{1, 3};
 };
 
 }  // namespace ballast

@@ -32,16 +32,19 @@ struct TargetOdds {
                                     Role::shortest_log};
 };
 
-struct ThreadStallOdds {
-  // A program with threads may get one stalled thread in place of a pause or a stalled disk.
-  static constexpr Ratio replaces_other_fault{1, 2};
-  static constexpr LogRange nth_system_call{1, 64};
+struct OutageOdds {
+  enum class Kind : std::uint8_t { pause, crash, one_way, cut_to_follower, clog, partition };
+  static constexpr std::array kinds{
+      Kind::pause, Kind::crash,     Kind::one_way,   Kind::cut_to_follower, Kind::clog,
+      Kind::clog,  Kind::partition, Kind::partition, Kind::partition,       Kind::partition};
+  // Clients usually reach both sides, and so can see the old and the new leader disagree.
+  static constexpr Ratio splits_clients{1, 4};
 };
 
-// A program that counts ticks times out only if its timer fires many times in a row.
-struct EarlyTimerOdds {
-  static constexpr Ratio repeated{1, 2};
-  static constexpr LogRange repetitions{4, 40};
+struct ProgramOdds {
+  static constexpr LogRange nth_call_stalls{1, 64};
+  // A program that counts ticks times out only if its timer fires many times in a row.
+  static constexpr LogRange timer_repetitions{4, 40};
 };
 
 struct OperatorOdds {
@@ -49,6 +52,11 @@ struct OperatorOdds {
       Administration::transfer_leadership, Administration::add_learner, Administration::add_voter,
       Administration::add_voter,           Administration::remove,      Administration::set_voters};
   static constexpr std::array new_voters{Role::majority, Role::all, Role::random};
+};
+
+struct DrawnFaults {
+  std::vector<Fault> faults;
+  Time end;  // They are planned to be over by then.
 };
 
 // The base class of the generators. Each family draws from a stream of its own.
@@ -72,7 +80,7 @@ class FaultDraws {
   }
 
   bool chance(Ratio probability) { return probability.happens(random_.next()); }
-  // Decides between two symmetric cases, such as the directions of a link.
+  // Decides between two cases if nothing speaks for either.
   bool coin_flip() { return chance({1, 2}); }
   std::uint64_t draw(UniformRange range) { return range.draw(random_); }
   std::uint64_t draw(LogRange range) { return range.draw(random_); }
@@ -125,9 +133,6 @@ class FaultDraws {
     return Selector::of(std::move(all));
   }
 
-  // Below five servers, the largest minority is a single node.
-  bool minority_has_several_servers() const { return context_.servers >= 5; }
-
   template <class Action>
   static Action fault_on(Selector nodes) {
     Action action;
@@ -140,12 +145,53 @@ class FaultDraws {
     return crash;
   }
 
-  bool stalls_thread_instead() {
-    return context_.has_threads && chance(ThreadStallOdds::replaces_other_fault);
+  // Without a surviving prefix, no crash would fall between two records of one step.
+  Crash power_loss_of(Selector nodes) {
+    Crash crash = crash_of(std::move(nodes));
+    if (coin_flip()) crash.unflushed = Unflushed::prefix;
+    return crash;
   }
+  template <class Action>
+  static Action on_links(Selector from, Selector to) {
+    Action action;
+    action.from = std::move(from);
+    action.to = std::move(to);
+    return action;
+  }
+  // Cuts the node off from the other servers. In a large group it may keep a minority with it.
+  Split split_off(const Selector& node) {
+    const bool keeps_minority = context_.servers >= 5 && coin_flip();
+    return {.sizes = keeps_minority ? Sizes::minority : Sizes::one,
+            .with = node,
+            .nodes = all_servers()};
+  }
+  // Keeps the victim from some or all of its peers.
+  FaultAction outage_of(const Selector& victim) {
+    switch (pick(OutageOdds::kinds)) {
+      case OutageOdds::Kind::pause:
+        return fault_on<Pause>(victim);
+      case OutageOdds::Kind::crash:
+        return crash_of(victim);
+      case OutageOdds::Kind::one_way:
+        return coin_flip() ? Cut{victim, all_servers()} : Cut{all_servers(), victim};
+      case OutageOdds::Kind::cut_to_follower:
+        return Cut{victim, Selector::of(Role::follower)};
+      case OutageOdds::Kind::clog:  // The victim's last messages arrive after those of its
+                                    // successor.
+        return on_links<LinkClog>(victim, all_servers());
+      case OutageOdds::Kind::partition:
+        break;
+    }
+    Split split = split_off(victim);
+    split.clients = chance(OutageOdds::splits_clients) && profile_.cuts_clients;
+    return split;
+  }
+
+  // A program with threads may get one stalled thread in place of a pause or a stalled disk.
+  bool stalls_thread_instead() { return context_.has_threads && coin_flip(); }
   StallThread stalled_thread(Selector nodes) {
     StallThread stall = fault_on<StallThread>(std::move(nodes));
-    stall.call = draw(ThreadStallOdds::nth_system_call);
+    stall.call = draw(ProgramOdds::nth_call_stalls);
     return stall;
   }
 
@@ -160,8 +206,7 @@ class FaultDraws {
     FireTimer fire = fault_on<FireTimer>(std::move(nodes));
     if (!context_.timers.empty())
       fire.timer = context_.timers[random_.below(context_.timers.size())];
-    if (context_.may_count_ticks && chance(EarlyTimerOdds::repeated))
-      fire.times = draw(EarlyTimerOdds::repetitions);
+    if (context_.may_count_ticks && coin_flip()) fire.times = draw(ProgramOdds::timer_repetitions);
     return fire;
   }
 

@@ -5,9 +5,8 @@
 // choices, so a value that appears twice is twice as likely. All ranges include both ends.
 //
 // Most of the numbers are choices and not measured optima: harsher faults reach rarer states, but
-// leave the system less time for the work that would expose a bug. Any change to a number, or to
-// the order of an array or of the draws, gives the seeds other faults. Judge such a change by the
-// mutants that it finds, as sim/nemesis/README.md describes.
+// leave the system less time for the work that would expose a bug. README.md says how to judge a
+// change.
 #pragma once
 
 #include <cstdint>

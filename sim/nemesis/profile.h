@@ -162,35 +162,29 @@ struct Profile {
             "The share of runs that also have triggered faults, such as a crash during an "
             "election. Needs \"triggered\" in `families`."),
       field("event_driven_share", &Profile::event_driven_share,
-            "The share of runs with the family \"event_driven\" and at most one other, if "
-            "`families` has it. Dense runs and runs of episodes do not count."),
+            "The share of the remaining work that goes to the row at_events, if `families` has "
+            "\"event_driven\". The rest goes to random_times and repeated_values."),
       field("episode_share", &Profile::episode_share,
-            "The share of the events that goes to runs of episodes. An episode is a short sequence "
+            "The share of the work that goes to the rows of `episodes`. Each is a short sequence "
             "of related faults, timed by the nodes' own timeout and round trip. It uses only "
             "faults of `families`."),
       field("episodes", &Profile::episodes,
-            "The kinds of episodes: the leader's outage with a second fault (failover); a paused "
-            "node that then gets old messages at their original pace (late_wakeup); a fault "
-            "during a restart, a catch-up, a takeover or a change of members (recovery); several "
-            "leaders in a row (leader_changes); a crash at a rare kind of write (rare_write); a "
-            "bare quorum whose members keep changing (rotating_quorum)."),
+            "Some of failover, late_wakeup, leader_changes, rare_write, recovery and "
+            "rotating_quorum. The guide's page on sweeps has the table of all rows."),
       field("dense_share", &Profile::dense_share,
-            "The share of the events that goes to small and dense runs, in place of `families`: "
-            "few nodes, busy clients, and rounds of a few message delays with forced elections, "
-            "cut and clogged links, quick restarts and an operator's commands. Applies to a store "
-            "of up to nine nodes, in a scenario that has no faults and could end early; see "
-            "`short_run_share`. If no timer can force an election, episodes get most of this "
-            "share. Dense runs check only safety, so a scenario that names `liveness` gets none."),
+            "The share of the work that goes to the rows forced_elections and each_write, which "
+            "ignore `families`. They need a store of up to nine nodes whose elections a timer can "
+            "force, in a scenario that has no faults and could end early; see `short_run_share`. "
+            "They check only safety, so a scenario that names `liveness` gets neither."),
       field("restart_share", &Profile::restart_share,
-            "For nodes that keep files: the share of runs in which busy clients build state on a "
-            "healthy network, the nodes are killed, stopped or lose power again and again, and the "
-            "clients read everything after each restart. A store gets a single node if it works "
-            "so, unless `all_down` is 0. Needs \"crash\" in `families`, and a scenario that has "
-            "no faults and could end early; see `short_run_share`."),
+            "The share of the work that goes to the row restarts; the other shares are of the "
+            "rest. It needs nodes that keep files, \"crash\" in `families`, and a scenario that "
+            "has no faults and could end early. A store gets a single node if it works so, unless "
+            "`all_down` is 0."),
       field("write_once_share", &Profile::write_once_share,
             "The share of runs whose clients write each key once, or append to lists if the store "
-            "has them, and in the end read all keys from every server. Applies as `dense_share` "
-            "does, to clients that read and write."),
+            "has them, and in the end read all keys from every server. Applies to a store of up to "
+            "nine nodes, in a scenario that has no faults and could end early."),
       field("event_cap_share", &Profile::event_cap_share,
             "The share of the other runs whose random faults end after three times the events of a "
             "run without faults. Applies as `short_run_share` does, to a scenario that has no "
@@ -212,7 +206,9 @@ struct Profile {
       field("vary_clients", &Profile::vary_clients,
             "The share of runs whose clients look for stale state, with some of the workload's "
             "options sticky, spread_reads, read_back and a shorter retry_after. Applies only to "
-            "clients that retry, and to runs that could end early; see `short_run_share`."),
+            "clients that retry, and to runs that could end early; see `short_run_share`. With 0, "
+            "no run "
+            "repeats values either."),
       field("cpu_share", &Profile::cpu_share,
             "The share of runs in which messages have small random CPU costs, so that "
             "timers and messages queue. Applies only if the scenario has no `cpu`."),

@@ -71,7 +71,7 @@ std::string_view why_no_episodes(const Scenario& scenario, const Profile& profil
                                  const BaselineRuns& baseline_runs) {
   const Swept swept{scenario, profile, baseline_runs};
   const auto is_drawn = [&](const NemesisRow& row) {
-    return row.share == WorkShare::episodes && row.is_allowed_by(profile) && row.suits(swept);
+    return row.share == WorkShare::episodes && row.is_drawn_for(swept);
   };
   if (profile.episode_share.is_zero() || std::ranges::any_of(nemesis_table(), is_drawn)) return {};
   return has_room_for_episodes(swept)

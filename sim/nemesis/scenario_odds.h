@@ -9,23 +9,8 @@
 
 namespace ballast {
 
-// Numbers the streams of Purpose::swarm. Turning one variation off leaves the draws of the other
-// streams unchanged. The numbers are part of a seed's meaning: append, never renumber.
-enum class SwarmStream : std::uint64_t {
-  network_and_options = 0,
-  // Decides on heavy-tailed delays, and on the faults that become TCP resets.
-  delivery = 1,
-  run_length = 2,
-  clients = 3,
-  cpu = 4,
-  // Decides on all variations of a dense run, on keys written once, and on the event cap.
-  run_kind = 5,
-  server_startup = 6,
-  episodes = 7,
-  row = 8,
-  spared = 9,
-  restarts = 10,
-};
+// Names the streams of Purpose::swarm, which decide all that is no fault.
+enum class SwarmStream : std::uint8_t { row, settings, length, delivery, startup, of_row, spared };
 
 inline Stream swarm_stream(std::uint64_t seed, SwarmStream stream) {
   return Stream(seed, Purpose::swarm, static_cast<std::uint64_t>(stream));

@@ -1,5 +1,6 @@
-// Each row that suits the scenario gets work in proportion to its weight. A seed must choose its
-// row before any other seed has run, so a row whose runs are expected to be short gets more seeds.
+// The rows that suit the scenario divide their share of the work by their weights. A seed must
+// choose its row before any other seed has run, so a row whose runs are expected to be short gets
+// more seeds.
 #include "sim/nemesis/table.h"
 
 #include <algorithm>
@@ -24,11 +25,11 @@ std::vector<NemesisRow>& registered_rows() {
 }
 
 std::uint64_t work_of(const NemesisRow& row, const Swept& swept) {
-  if (!row.is_allowed_by(swept.profile) || !row.suits(swept)) return 0;
+  if (!row.is_drawn_for(swept)) return 0;
   if (!swept.profile.only_row.empty()) return row.name == swept.profile.only_row;
   std::uint64_t weights = 0;
   for (const NemesisRow& each : nemesis_table()) {
-    if (each.share == row.share && each.is_allowed_by(swept.profile)) weights += each.weight;
+    if (each.share == row.share && each.is_drawn_for(swept)) weights += each.weight;
   }
   return Ratio{row.weight, weights}.of(swept.profile.work_for(row.share));
 }

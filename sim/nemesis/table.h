@@ -42,6 +42,9 @@ struct NemesisRow {
   bool checks_liveness = true;
 
   bool is_allowed_by(const Profile& profile) const;
+  bool is_drawn_for(const Swept& swept) const {
+    return is_allowed_by(swept.profile) && suits(swept);
+  }
 };
 
 // A constant of this type adds its row to the table.

@@ -213,15 +213,12 @@ std::string vary_options(Scenario& scenario, Stream& random) {
 }
 
 void vary_settings(Scenario& scenario, const Profile& profile) {
-  Stream random = swarm_stream(scenario.seed, SwarmStream::network_and_options);
-  const bool varies_options = profile.vary_options.happens(random.next());
+  Stream random = swarm_stream(scenario.seed, SwarmStream::settings);
   if (profile.network.happens(random.next())) vary_network(scenario, random);
-  if (varies_options) vary_options(scenario, random);
-  Stream cpu_random = swarm_stream(scenario.seed, SwarmStream::cpu);
-  if (profile.cpu_share.happens(cpu_random.next())) vary_cpu(scenario, cpu_random);
-  Stream clients_random = swarm_stream(scenario.seed, SwarmStream::clients);
-  if (profile.no_timeout_share.happens(clients_random.next())) disable_client_timeout(scenario);
-  if (profile.vary_clients.happens(clients_random.next())) vary_clients(scenario, clients_random);
+  if (profile.vary_options.happens(random.next())) vary_options(scenario, random);
+  if (profile.cpu_share.happens(random.next())) vary_cpu(scenario, random);
+  if (profile.no_timeout_share.happens(random.next())) disable_client_timeout(scenario);
+  if (profile.vary_clients.happens(random.next())) vary_clients(scenario, random);
 }
 
 void use_script(Workload& workload, std::vector<ScriptedOperation> operations) {

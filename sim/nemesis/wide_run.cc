@@ -21,7 +21,7 @@ std::vector<Fault> faults_after_start(
   if (scenario.all_have(Ability::instant_start) || !scenario.workload ||
       scenario.workload->earliest_start() >= context.duration)
     return draw_faults(context);
-  Stream random = swarm_stream(scenario.seed, SwarmStream::server_startup);
+  Stream random = swarm_stream(scenario.seed, SwarmStream::startup);
   const bool is_early =
       StartupOdds::early_faults.happens(random.next()) && !scenario.has_template();
   const Duration fault_offset = is_early ? Duration{} : scenario.workload->earliest_start();
@@ -49,11 +49,9 @@ std::vector<Fault> faults_after_start(
 void finish_wide_run(Scenario& scenario, const Swept& swept, std::vector<Fault> faults,
                      FreshKeyOdds fresh_keys) {
   const Baseline& baseline = swept.baseline;
-  Stream delivery_random = swarm_stream(scenario.seed, SwarmStream::delivery);
-  if (swept.profile.asynchronous_share.happens(delivery_random.next()))
-    add_heavy_tailed_delays(scenario);
-  add_faults(scenario, std::move(faults), delivery_random);
-  Stream random = swarm_stream(scenario.seed, SwarmStream::run_kind);
+  Stream random = swarm_stream(scenario.seed, SwarmStream::delivery);
+  if (swept.profile.asynchronous_share.happens(random.next())) add_heavy_tailed_delays(scenario);
+  add_faults(scenario, std::move(faults), random);
   const Ratio kept_share{static_cast<std::uint64_t>(scenario.duration.ns),
                          static_cast<std::uint64_t>(swept.scenario.duration.ns)};
   const std::uint64_t timeouts_to_read =
@@ -76,7 +74,7 @@ void finish_wide_run(Scenario& scenario, const Swept& swept, std::vector<Fault> 
 void draw_spread_run(Scenario& scenario, const Swept& swept,
                      const std::function<std::vector<Fault>(const NemesisContext&)>& draw_faults) {
   vary_settings(scenario, swept.profile);
-  Stream random = swarm_stream(scenario.seed, SwarmStream::run_length);
+  Stream random = swarm_stream(scenario.seed, SwarmStream::length);
   if (swept.profile.short_run_share.happens(random.next()) && may_be_shortened(scenario))
     shorten_run(scenario, random);
   finish_wide_run(scenario, swept, faults_after_start(scenario, swept, draw_faults),

@@ -29,14 +29,15 @@ std::string decided_line_of(const Scenario& scenario) {
   return {};
 }
 
-// Dense runs find bugs that others miss, so the user must know if a pinned value rules them out.
+// Forced elections find bugs that others miss, so the user must know if a pinned value rules them
+// out.
 std::optional<Note> no_dense_runs(const Scenario& scenario, const Profile& profile) {
   const std::string pinned(pinned_against_own_pace(scenario));
   if (pinned.empty() || profile.dense_share.is_zero() || !scenario.faults.empty() ||
       stores_of(scenario).size() != 1 || !scenario.all_have(Ability::instant_start))
     return std::nullopt;
   return setting_note("no_dense_runs", pinned,
-                      "comes from the command line, so the sweep has no dense runs, which would "
+                      "comes from the command line, so the sweep forces no elections, which would "
                       "change it; for a deeper search, put the value into the file");
 }
 

@@ -51,8 +51,6 @@ struct EventFaultOdds {
   // It then aims at the leader with the probability `hits_leader` times Profile::targeted.
   static constexpr Ratio hits_other_node{1, 3};
   static constexpr Ratio hits_leader{1, 2};
-  // A link fault affects the node's links with all servers, or else with one.
-  static constexpr Ratio all_peers{1, 2};
 
   // A fault may silence the events that should end it, so it has a time limit too.
   static constexpr PercentOfTimeout time_limit{25, 800};
@@ -64,8 +62,7 @@ struct EventFaultOdds {
   static constexpr PercentOfTimeout late_message_delay{25, 800};
   static constexpr Ratio replays_both_directions{1, 3};
 
-  // A crash may keep a prefix of the unflushed records, or of the step that it interrupts.
-  static constexpr Ratio crash_keeps_prefix{1, 2};
+  // A crash may keep a prefix of the step that it interrupts.
   static constexpr UniformRange torn_write_kept_records{0, 2};
 };
 
@@ -151,10 +148,8 @@ class EventDrivenGenerator : FaultDraws {
 
   // Selects the links from or to the node: to one other server, or to all.
   template <class Action>
-  Action on_links(const Selector& node) {
-    Action action;
-    action.from = node;
-    action.to = chance(EventFaultOdds::all_peers) ? all_servers() : Selector::of(Role::any);
+  Action on_links_of(const Selector& node) {
+    auto action = on_links<Action>(node, coin_flip() ? all_servers() : Selector::of(Role::any));
     if (coin_flip()) std::swap(action.from, action.to);
     return action;
   }
@@ -164,15 +159,12 @@ class EventDrivenGenerator : FaultDraws {
     const Selector node = draw_target();
     fault.lasts = draw(EventFaultOdds::time_limit);
     switch (kind) {
-      case Kind::crash: {
-        Crash crash = crash_of(node);
-        if (chance(EventFaultOdds::crash_keeps_prefix)) crash.unflushed = Unflushed::prefix;
-        fault.action = crash;
+      case Kind::crash:
+        fault.action = power_loss_of(node);
         fault.lasts = draw(EventFaultOdds::downtime);
         return;
-      }
       case Kind::clog:
-        fault.action = on_links<LinkClog>(node);
+        fault.action = on_links_of<LinkClog>(node);
         fault.lasts = draw(EventFaultOdds::clog_time_limit);
         return;
       case Kind::early_timer:
@@ -184,25 +176,24 @@ class EventDrivenGenerator : FaultDraws {
         fault.action = fault_on<Isolate>(node);
         return;
       case Kind::minority_partition:
-        fault.action = Split{.sizes = minority_has_several_servers() ? Sizes::minority : Sizes::one,
-                             .with = node,
-                             .nodes = all_servers()};
+        fault.action = split_off(node);
         return;
       case Kind::one_way: {
-        const auto links = on_links<OnLinks>(node);
+        const auto links = on_links_of<OnLinks>(node);
         fault.action = Cut{*links.from, *links.to};
         return;
       }
       case Kind::delay: {
-        auto delay = on_links<LinkDelay>(node);
+        auto delay = on_links_of<LinkDelay>(node);
         delay.add = Distribution::uniform({}, draw(EventFaultOdds::late_message_delay));
         fault.action = delay;
         fault.lasts = draw(EventFaultOdds::late_message_window);
         return;
       }
       case Kind::replay: {
-        auto replay = chance(EventFaultOdds::replays_both_directions) ? fault_on<LinkReplay>(node)
-                                                                      : on_links<LinkReplay>(node);
+        auto replay = chance(EventFaultOdds::replays_both_directions)
+                          ? fault_on<LinkReplay>(node)
+                          : on_links_of<LinkReplay>(node);
         replay.rate = {1, 1};
         replay.delay = Distribution::uniform({}, draw(EventFaultOdds::late_message_delay));
         fault.action = replay;

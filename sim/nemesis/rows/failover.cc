@@ -13,6 +13,10 @@ struct FailoverOdds {
   // With this probability, the outage hits a server chosen as for other faults, and else the
   // leader.
   static constexpr Ratio any_victim{1, 4};
+  // Most outages outlast the timeout, so that a successor takes over.
+  static constexpr PercentOfTimeout outage_length{70, 300};
+  // An outage may begin directly after an event, such as the check of a lease.
+  static constexpr LogRange nth_event{1, 30};
   static constexpr UniformRange second_fault_count{1, 3};
   // With this probability, the followers wait for their timeouts. Otherwise their timers fire
   // early.
@@ -20,23 +24,7 @@ struct FailoverOdds {
   static constexpr LogRange early_timer_count{1, 4};
   static constexpr PercentOfTimeout early_timer_gap{1, 50};
   // More requests make it likelier that one meets the short time in which two nodes lead.
-  static constexpr Ratio load_burst{1, 2};
   static constexpr std::int64_t max_load_burst_timeouts = 2;
-};
-
-// An outage pauses, crashes or cuts off one server, the victim, which is usually the leader.
-struct OutageOdds {
-  // Most outages outlast the timeout, so that a successor takes over.
-  static constexpr PercentOfTimeout length{70, 300};
-  enum class Kind : std::uint8_t { pause, crash, one_way, cut_to_follower, clog, partition };
-  static constexpr std::array kinds{
-      Kind::pause, Kind::crash,     Kind::one_way,   Kind::cut_to_follower, Kind::clog,
-      Kind::clog,  Kind::partition, Kind::partition, Kind::partition,       Kind::partition};
-  // The outage begins directly after an event, such as the check of a lease.
-  static constexpr Ratio begins_at_event{1, 2};
-  static constexpr LogRange nth_event{1, 30};
-  // Clients usually reach both sides, and so can see the old and the new leader disagree.
-  static constexpr Ratio splits_clients{1, 4};
 };
 
 // A second fault comes at about the time of the victim's outage, to disturb the failover.
@@ -60,20 +48,16 @@ struct QuickRestartOdds {
   static constexpr Ratio before_outage{1, 4};
   static constexpr PercentOfTimeout time_before_outage{1, 100};
   static constexpr PercentOfTimeout downtime{1, 20};
-  static constexpr Ratio early_election{1, 2};
 };
 
 // On a slow link, a promise or a request is already old when it arrives.
 struct SlowLinkOdds {
-  // The victim's links with all servers are slow, or else its link with one follower.
-  static constexpr Ratio all_peers{1, 2};
   static constexpr PercentOfTimeout delay{20, 300};
   static constexpr std::int64_t max_timeouts_before_outage = 2;
 };
 
 // Messages from before the outage are copied, and the copies arrive around the outage.
 struct LateCopyOdds {
-  static constexpr Ratio only_from_victim{1, 2};
   static constexpr LogRange messages_per_copy{1, 4};
   static constexpr PercentOfTimeout time_before_outage{50, 400};
 };
@@ -81,9 +65,6 @@ struct LateCopyOdds {
 // The victim's clock falls behind, or other clocks run ahead. Either way, the victim may trust a
 // lease that the others consider expired.
 struct LeaseClockOdds {
-  static constexpr Ratio on_victim{1, 2};
-  // A fault that is not aimed at the victim hits one follower, or else all members.
-  static constexpr Ratio one_follower{1, 2};
   // These are tried in order, and only a victim's clock freezes. If neither happens, clocks jump.
   static constexpr Ratio freeze{1, 3};
   static constexpr Ratio drift{1, 4};
@@ -97,15 +78,15 @@ class FailoverEpisode : Episode {
   static constexpr Hunt hunt = Hunt::stale_reads;
   static bool suits(const NemesisContext& context) { return has_peers(context); }
 
-  EpisodeSchedule generate() {
-    const Duration lasts = draw(OutageOdds::length);
+  DrawnFaults generate() {
+    const Duration lasts = draw(FailoverOdds::outage_length);
     const Selector victim =
         chance(FailoverOdds::any_victim) ? draw_server() : Selector::of(Role::leader);
     add_outage(victim, start_, lasts);
     for (std::uint64_t more = draw(FailoverOdds::second_fault_count); more > 0; --more)
       add_second_fault(victim, start_, lasts);
     if (!chance(FailoverOdds::election_by_timeout)) add_early_election(start_);
-    if (chance(FailoverOdds::load_burst)) {
+    if (coin_flip()) {
       add_load_burst(start_, std::min(lasts, context_.inactivity_timeout *
                                                  FailoverOdds::max_load_burst_timeouts));
     }
@@ -114,30 +95,9 @@ class FailoverEpisode : Episode {
 
  private:
   void add_outage(const Selector& victim, Time at, Duration lasts) {
-    Fault& fault = add_fault(at, draw_outage_action(victim), lasts);
-    if (chance(OutageOdds::begins_at_event))
-      fault.when = When{TriggerEvent::any, {}, all_servers(), draw(OutageOdds::nth_event)};
-  }
-
-  FaultAction draw_outage_action(const Selector& victim) {
-    using Kind = OutageOdds::Kind;
-    switch (pick(OutageOdds::kinds)) {
-      case Kind::pause:
-        return fault_on<Pause>(victim);
-      case Kind::crash:
-        return crash_of(victim);
-      case Kind::one_way:
-        return coin_flip() ? Cut{victim, all_servers()} : Cut{all_servers(), victim};
-      case Kind::cut_to_follower:
-        return Cut{victim, Selector::of(Role::follower)};
-      case Kind::clog:  // The victim's last messages arrive after those of its successor.
-        return on_links<LinkClog>(victim, all_servers());
-      case Kind::partition:
-        break;
-    }
-    Split split = split_off(victim);
-    split.clients = chance(OutageOdds::splits_clients) && profile_.cuts_clients;
-    return split;
+    Fault& fault = add_fault(at, outage_of(victim), lasts);
+    if (coin_flip())
+      fault.when = When{TriggerEvent::any, {}, all_servers(), draw(FailoverOdds::nth_event)};
   }
 
   // Here and below, `lasts` is the length of the victim's outage.
@@ -171,14 +131,14 @@ class FailoverEpisode : Episode {
                                                   : outage_start + draw_time_up_to(lasts);
     const Duration downtime = draw(Odds::downtime);
     add_fault(at, crash_of(nodes), downtime);
-    if (chance(Odds::early_election)) add_early_election(at + downtime);
+    if (coin_flip()) add_early_election(at + downtime);
   }
 
   void add_slow_link(const Selector& victim, Time outage_start) {
     const Duration timeout = context_.inactivity_timeout;
     LinkDelay delay;
     delay.from = victim;
-    delay.to = chance(SlowLinkOdds::all_peers) ? all_servers() : Selector::of(Role::follower);
+    delay.to = coin_flip() ? all_servers() : Selector::of(Role::follower);
     if (coin_flip()) std::swap(delay.from, delay.to);
     delay.add = Distribution::constant(draw(SlowLinkOdds::delay));
     const Duration lead_time =
@@ -188,7 +148,7 @@ class FailoverEpisode : Episode {
 
   void add_late_copies(const Selector& victim, Time outage_start, Duration lasts) {
     LinkReplay replay;
-    replay.from = chance(LateCopyOdds::only_from_victim) ? victim : all_servers();
+    replay.from = coin_flip() ? victim : all_servers();
     replay.rate = {1, draw(LateCopyOdds::messages_per_copy)};
     const Duration lead_time = draw(LateCopyOdds::time_before_outage);
     replay.delay = Distribution::uniform({}, lead_time + lasts);
@@ -214,9 +174,8 @@ class FailoverEpisode : Episode {
   }
 
   void add_clock_fault(const Selector& victim, Time at, Duration lasts) {
-    const Selector others =
-        Selector::of(chance(LeaseClockOdds::one_follower) ? Role::follower : Role::all);
-    const bool on_victim = chance(LeaseClockOdds::on_victim);
+    const Selector others = Selector::of(coin_flip() ? Role::follower : Role::all);
+    const bool on_victim = coin_flip();
     const Selector nodes = on_victim ? victim : others;
     if (on_victim && chance(LeaseClockOdds::freeze)) {
       add_fault(at, fault_on<ClockFreeze>(nodes), lasts);
@@ -224,6 +183,9 @@ class FailoverEpisode : Episode {
       const auto ppm = static_cast<std::int64_t>(draw(LeaseClockOdds::drift_ppm));
       // The drift begins early, because the error needs time to build up.
       add_fault(at - lasts, ClockDrift{nodes, on_victim ? -ppm : ppm}, lasts * 2);
+      // A margin may cover one such clock, but not two that drift apart.
+      if (on_victim)
+        add_fault(at - lasts, ClockDrift{Selector::of(Role::follower), ppm}, lasts * 2);
     } else {
       const Duration by = draw(LeaseClockOdds::jump);
       add_fault(at, ClockJump{nodes, on_victim ? -by : by});
@@ -231,7 +193,7 @@ class FailoverEpisode : Episode {
   }
 };
 
-const RegisterRow failover_row(row_of_episodes<FailoverEpisode>("failover", 4, Family::partition));
+const RegisterRow failover_row(row_of_episodes<FailoverEpisode>("failover", 8, Family::partition));
 
 }  // namespace
 }  // namespace ballast

@@ -30,7 +30,7 @@ class LateWakeupEpisode : Episode {
   static constexpr Hunt hunt = Hunt::stale_reads;
   static bool suits(const NemesisContext& context) { return has_peers(context); }
 
-  EpisodeSchedule generate() {
+  DrawnFaults generate() {
     using Odds = LateWakeupOdds;
     const Duration timeout = context_.inactivity_timeout;
     const Selector victim =
@@ -67,7 +67,7 @@ class LateWakeupEpisode : Episode {
   }
 };
 
-const RegisterRow late_wakeup_row(row_of_episodes<LateWakeupEpisode>("late_wakeup", 2,
+const RegisterRow late_wakeup_row(row_of_episodes<LateWakeupEpisode>("late_wakeup", 4,
                                                                      Family::pause));
 
 }  // namespace

@@ -1,6 +1,6 @@
-// The episode `leader_changes`: several leaders in a row, each deposed with writes under way. Dense
-// runs do that by firing timers, which a real server or a program with its own clock ignores. This
-// episode waits for the nodes' own timeouts instead, and uses only cuts, pauses and delays.
+// The episode `leader_changes`: several leaders in a row, each deposed with writes under way. The
+// row `forced_elections` does that by firing timers, which a real server or a program with its own
+// clock ignores. This episode waits for the nodes' own timeouts instead.
 //
 // Timeouts are far longer than a round trip, so a fault at a random time would hardly ever fall
 // between an election and the first commit. Slow links stretch that window.
@@ -19,22 +19,11 @@ struct LeaderChangeOdds {
 
   static constexpr Ratio slow_links{2, 3};
   static constexpr PercentOfTimeout link_delay{2, 20};
-  // All messages get the same delay, or else each a random one, so that they overtake each other.
-  static constexpr Ratio constant_delay{1, 2};
   // Some messages arrive only one or two leaders later.
-  static constexpr Ratio stragglers{1, 2};
   static constexpr LogRange messages_per_straggler{3, 16};
   static constexpr PercentOfTimeout straggler_delay{50, 300};
   static constexpr Ratio load_burst{1, 4};
-};
-
-struct DeposalOdds {
-  // `hold` keeps the victim's messages until the round is over, and `mute` drops them.
-  enum class Kind : std::uint8_t { cut_off, pause, hold, mute };
-  static constexpr std::array kinds{Kind::cut_off, Kind::cut_off, Kind::cut_off,
-                                    Kind::pause,   Kind::hold,    Kind::mute};
-  // Shortly before its outage, the victim's writes stop reaching some of its peers.
-  static constexpr Ratio partial_replication{1, 2};
+  // Shortly before its outage, the victim's writes may stop reaching some of its peers.
   static constexpr PercentOfTimeout partial_replication_time{5, 40};
 };
 
@@ -44,7 +33,7 @@ class LeaderChangesEpisode : Episode {
   static constexpr Hunt hunt = Hunt::both;
   static bool suits(const NemesisContext& context) { return has_peers(context); }
 
-  EpisodeSchedule generate() {
+  DrawnFaults generate() {
     using Odds = LeaderChangeOdds;
     const bool aims_at_leader = chance(Odds::aims_at_leader);
     Time end = start_;
@@ -56,38 +45,24 @@ class LeaderChangesEpisode : Episode {
       end += length;
     }
     if (chance(Odds::slow_links)) add_slow_links(end - start_);
-    if (chance(Odds::stragglers)) add_stragglers(end - start_);
+    if (coin_flip()) add_stragglers(end - start_);
     if (chance(Odds::load_burst)) add_load_burst(start_, end - start_);
     return finish(end);
   }
 
  private:
   void add_round(const Selector& victim, Time at, Duration length) {
-    if (chance(DeposalOdds::partial_replication)) {
-      const Duration lasts = draw(DeposalOdds::partial_replication_time);
+    if (coin_flip()) {
+      const Duration lasts = draw(LeaderChangeOdds::partial_replication_time);
       add_fault(at - lasts, Cut{victim, Selector::of(Role::random)}, lasts);
     }
-    switch (pick(DeposalOdds::kinds)) {
-      case DeposalOdds::Kind::cut_off:
-        add_fault(at, split_off(victim), length);
-        return;
-      case DeposalOdds::Kind::pause:
-        add_fault(at, fault_on<Pause>(victim), length);
-        return;
-      case DeposalOdds::Kind::hold:
-        add_fault(at, on_links<LinkClog>(victim, all_servers()), length);
-        return;
-      case DeposalOdds::Kind::mute:
-        add_fault(at, Cut{victim, all_servers()}, length);
-        return;
-    }
+    add_fault(at, outage_of(victim), length);
   }
 
   void add_slow_links(Duration lasts) {
     const Duration longest = draw(LeaderChangeOdds::link_delay);
-    const Distribution delay = chance(LeaderChangeOdds::constant_delay)
-                                   ? Distribution::constant(longest)
-                                   : Distribution::uniform({}, longest * 2);
+    const Distribution delay =
+        coin_flip() ? Distribution::constant(longest) : Distribution::uniform({}, longest * 2);
     add_fault(start_, slow_links(all_servers(), all_servers(), delay), lasts);
   }
 
@@ -99,7 +74,7 @@ class LeaderChangesEpisode : Episode {
   }
 };
 
-const RegisterRow leader_changes_row(row_of_episodes<LeaderChangesEpisode>("leader_changes", 3,
+const RegisterRow leader_changes_row(row_of_episodes<LeaderChangesEpisode>("leader_changes", 1,
                                                                            Family::partition));
 
 }  // namespace

@@ -15,7 +15,7 @@ void draw_at_random_times(Scenario& scenario, const Swept& swept) {
 
 const RegisterRow random_times_row({.name = "random_times",
                                     .share = WorkShare::rest,
-                                    .weight = 7,
+                                    .weight = 4,
                                     .cost = cost_of_spread_run,
                                     .draw = draw_at_random_times});
 

@@ -8,8 +8,6 @@ namespace {
 struct RareWriteOdds {
   // Some kinds may never occur, so an episode waits for several at once.
   static constexpr UniformRange kind_count{1, 3};
-  // The crash waits on all members, or else on one.
-  static constexpr Ratio all_members{1, 2};
   static constexpr LogRange nth_write{1, 3};
   // The crash comes before the step's records, between them, or after all of them.
   static constexpr std::array<std::uint64_t, 4> kept_records{0, 1, 2, 1'000'000};
@@ -24,12 +22,12 @@ class RareWriteEpisode : Episode {
   static constexpr Hunt hunt = Hunt::both;
   static bool suits(const NemesisContext& context) { return !context.rare_writes.empty(); }
 
-  EpisodeSchedule generate() {
+  DrawnFaults generate() {
     using Odds = RareWriteOdds;
     const Duration timeout = context_.inactivity_timeout;
     for (std::uint64_t left = draw(Odds::kind_count); left > 0; --left) {
-      CrashAtWrite crash = fault_on<CrashAtWrite>(
-          chance(Odds::all_members) ? Selector::all() : Selector::of({any_member()}));
+      CrashAtWrite crash =
+          fault_on<CrashAtWrite>(coin_flip() ? Selector::all() : Selector::of({any_member()}));
       crash.of = context_.rare_writes[random_.below(context_.rare_writes.size())];
       crash.nth = draw(Odds::nth_write);
       crash.keep = pick(Odds::kept_records);

@@ -15,13 +15,9 @@ struct RecoveryOdds {
   static constexpr TripRange quick_downtime{{1, 10}, {10, 1}};
   // A node that must catch up has been away for this long, while the clients were busy.
   static constexpr PercentOfTimeout absence{25, 200};
-  // The node is away because it is down, or else because it is cut off.
-  static constexpr Ratio absent_node_is_down{1, 2};
   // Only the process dies, so that its unsynced files stay until a later loss of power.
   static constexpr Ratio kills_process_only{1, 3};
-  static constexpr Ratio keeps_prefix{1, 2};
   // A second command follows before the first can have taken effect everywhere.
-  static constexpr Ratio second_command{1, 2};
   static constexpr TripRange time_between_commands{{1, 4}, {8, 1}};
 };
 
@@ -44,7 +40,7 @@ class RecoveryEpisode : Episode {
   static constexpr Hunt hunt = Hunt::both;
   static bool suits(const NemesisContext&) { return true; }
 
-  EpisodeSchedule generate() {
+  DrawnFaults generate() {
     using Kind = RecoveryOdds::Kind;
     Kind kind = context_.members > 1 ? pick(RecoveryOdds::kinds) : Kind::restart;
     if (kind == Kind::reconfiguration && !context_.takes_commands) kind = Kind::catch_up;
@@ -80,7 +76,7 @@ class RecoveryEpisode : Episode {
   Time add_catch_up() {
     const Selector node = Selector::of({any_member()});
     const Duration absence = draw(RecoveryOdds::absence);
-    const FaultAction away = chance(RecoveryOdds::absent_node_is_down)
+    const FaultAction away = coin_flip()
                                  ? FaultAction(draw_crash(node))
                                  : Split{.sizes = Sizes::one, .with = node, .nodes = all_servers()};
     add_fault(start_, away, absence);
@@ -99,7 +95,7 @@ class RecoveryEpisode : Episode {
 
   Time add_reconfiguration() {
     add_fault(start_, operator_command());
-    if (chance(RecoveryOdds::second_command)) {
+    if (coin_flip()) {
       const Time at = start_ + draw(RecoveryOdds::time_between_commands);
       add_fault(at, operator_command());
     }
@@ -133,9 +129,9 @@ class RecoveryEpisode : Episode {
   }
 
   Crash draw_crash(const Selector& node) {
+    if (!chance(RecoveryOdds::kills_process_only)) return power_loss_of(node);
     Crash crash = crash_of(node);
-    crash.refuse = chance(RecoveryOdds::kills_process_only);
-    if (!crash.refuse && chance(RecoveryOdds::keeps_prefix)) crash.unflushed = Unflushed::prefix;
+    crash.refuse = true;
     return crash;
   }
 
@@ -145,7 +141,7 @@ class RecoveryEpisode : Episode {
   }
 };
 
-const RegisterRow recovery_row(row_of_episodes<RecoveryEpisode>("recovery", 2, Family::crash));
+const RegisterRow recovery_row(row_of_episodes<RecoveryEpisode>("recovery", 5, Family::crash));
 
 }  // namespace
 }  // namespace ballast

@@ -8,7 +8,6 @@
 #include "sim/nemesis/scenario_odds.h"
 #include "sim/nemesis/schedule.h"
 #include "sim/nemesis/variations.h"
-#include "sim/nemesis/wide_run.h"
 #include "sim/run/round_trip.h"
 #include "sim/scenario/stores.h"
 
@@ -17,6 +16,7 @@ namespace {
 
 struct RepetitionOdds {
   static constexpr std::int64_t operations = 40;
+  static constexpr std::int64_t usual_length_in_timeouts = 5;
   static constexpr UniformRange values{2, 3};
   static constexpr std::uint64_t max_keys = 2;
   static constexpr std::int64_t min_latencies_between_operations = 2;
@@ -34,13 +34,18 @@ bool suits_repeated_values(const Swept& swept) {
          mix.read > 0 && mix.write > 0 &&
          mix.total() == std::uint64_t{mix.read} + mix.write + mix.cas + mix.delete_ &&
          scenario.check.events.empty() && !scenario.check.liveness && !scenario.has_template() &&
-         !scenario.has_pinned_clients() && !scenario.workload->has_fresh_keys() &&
-         pins_allow_fresh_keys(scenario) && pinned_against_own_pace(scenario).empty();
+         !scenario.workload->has_fresh_keys() && pins_allow_fresh_keys(scenario) &&
+         pinned_against_own_pace(scenario).empty();
+}
+
+std::uint64_t cost_of_repeated_values(const Swept& swept) {
+  return swept.events_in(inactivity_timeout_of(swept.scenario) *
+                         RepetitionOdds::usual_length_in_timeouts);
 }
 
 void draw_repeated_values(Scenario& scenario, const Swept& swept) {
   using Odds = RepetitionOdds;
-  Stream random = swarm_stream(scenario.seed, SwarmStream::run_kind);
+  Stream random = swarm_stream(scenario.seed, SwarmStream::of_row);
   const Duration timeout = inactivity_timeout_of(scenario);
   const Duration shortest =
       swept.baseline.median_latency * Odds::min_latencies_between_operations + Duration{1};
@@ -71,7 +76,7 @@ void draw_repeated_values(Scenario& scenario, const Swept& swept) {
 const RegisterRow repeated_values_row({.name = "repeated_values",
                                        .share = WorkShare::rest,
                                        .suits = suits_repeated_values,
-                                       .cost = cost_of_spread_run,
+                                       .cost = cost_of_repeated_values,
                                        .draw = draw_repeated_values});
 
 }  // namespace

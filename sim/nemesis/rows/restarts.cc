@@ -239,7 +239,7 @@ void draw_restarts(Scenario& scenario, const Swept& swept) {
   const RestartBaseline& restarts = swept.baseline_runs.restarts(swept.scenario, profile);
   const bool may_set_pace = !scenario.has_template() && !scenario.has_pinned_clients() &&
                             pinned_against_own_pace(scenario).empty();
-  Stream random = swarm_stream(scenario.seed, SwarmStream::restarts);
+  Stream random = swarm_stream(scenario.seed, SwarmStream::of_row);
   const std::size_t index = choose_group(baseline, random);
   const Abilities abilities = scenario.groups[index].abilities;
   const auto draws_promised = [&](Ability promise) {

@@ -16,10 +16,7 @@ struct RotationOdds {
   static constexpr PercentOfTimeout turn_length{100, 300};
   static constexpr Ratio ends_at_event{3, 5};
   static constexpr UniformRange nth_event{1, 2};
-  // At the change, the node with unflushed records crashes too, or else the next that writes.
-  static constexpr Ratio crash{1, 2};
-  // Without this, no crash would fall between two records of one step.
-  static constexpr Ratio crash_keeps_prefix{1, 2};
+  // At the change, the node with unflushed records may crash too, or else the next that writes.
   static constexpr TripRange downtime{{1, 2}, {2, 1}};
 };
 
@@ -32,7 +29,7 @@ class RotatingQuorumEpisode : Episode {
   }
 
   // Each turn follows the end of the last, and so may begin long before its `at`.
-  EpisodeSchedule generate() {
+  DrawnFaults generate() {
     using Odds = RotationOdds;
     Time latest_start = start_;
     std::optional<std::size_t> last_turn;
@@ -45,11 +42,9 @@ class RotatingQuorumEpisode : Episode {
       add_fault(latest_start, split, length);
       if (last_turn) faults_[turn].after = After{id_of(*last_turn), FaultBoundary::end};
       if (chance(Odds::ends_at_event)) faults_[turn].until = draw_event();
-      if (last_turn && !context_.record_kinds.empty() && chance(Odds::crash)) {
+      if (last_turn && !context_.record_kinds.empty() && coin_flip()) {
         const Duration downtime = draw(Odds::downtime);
-        Crash crash = crash_of(Selector::of(Role::unflushed));
-        if (chance(Odds::crash_keeps_prefix)) crash.unflushed = Unflushed::prefix;
-        add_dependent_fault(turn, {}, crash, downtime);
+        add_dependent_fault(turn, {}, power_loss_of(Selector::of(Role::unflushed)), downtime);
       }
       last_turn = turn;
       latest_start += length;
@@ -70,7 +65,7 @@ class RotatingQuorumEpisode : Episode {
   }
 };
 
-const RegisterRow rotating_quorum_row(row_of_episodes<RotatingQuorumEpisode>("rotating_quorum", 2,
+const RegisterRow rotating_quorum_row(row_of_episodes<RotatingQuorumEpisode>("rotating_quorum", 6,
                                                                              Family::partition));
 
 }  // namespace

@@ -1,4 +1,4 @@
-"""Dense runs wait for the first election of nodes that cannot be made to hold one."""
+"""No seeds are wasted on forcing the elections of nodes that cannot be made to hold one."""
 
 import csv
 import json
@@ -17,12 +17,6 @@ def test_runs_reach_a_verdict_although_no_election_can_be_forced(folder, config)
         "nodes": {"server": {"count": 3, "algorithm": "raft", "config": config}},
         "workload": {"clients": 3, "arrivals": {"poisson": "20/s"},
                      "operations": {"read": 1, "write": 1}}}))
-    (folder / "dense.json").write_text(json.dumps({"name": "dense", "dense_share": 1,
-                                                   "short_run_share": 1}))
-    simulator.ballast("sweep", "s.json", "--profile", "dense.json", "--seeds", "1..60",
-                      "--jobs", "1", "--out", "out")
+    simulator.ballast("sweep", "s.json", "--seeds", "1..60", "--jobs", "1", "--out", "out")
     runs = list(csv.DictReader((folder / "out/runs.csv").read_text().splitlines()))
-    # The other runs have no faults, because the profile has no families.
-    runs = [run for run in runs if int(run["faults"]) > 0]
-    assert len(runs) >= 10
-    assert sum(run["verdict"] == "held" for run in runs) >= 0.85 * len(runs)
+    assert sum(run["verdict"] == "held" for run in runs) >= 0.9 * len(runs)
