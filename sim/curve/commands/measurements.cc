@@ -1,6 +1,8 @@
 #include "sim/curve/commands/measurements.h"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
 #include <set>
 
 #include "sim/base/measured.h"
@@ -38,6 +40,18 @@ NamedHeading split_off_unit(const std::string& heading) {
     return {text};
   }
   return {text.substr(0, text.find_last_not_of("_ ", mark - 1) + 1), unit};
+}
+
+// Writes 1.5e+02 as 150. Any other text stays as it is, and so does an absurd number.
+std::string without_exponent(std::string text) {
+  double value = 0;
+  const char* const end = text.data() + text.size();
+  if (const auto read = std::from_chars(text.data(), end, value);
+      read.ec != std::errc{} || read.ptr != end)
+    return text;
+  std::array<char, 40> plain{};
+  const auto written = std::to_chars(plain.begin(), plain.end(), value, std::chars_format::fixed);
+  return written.ec == std::errc{} ? std::string(plain.begin(), written.ptr) : text;
 }
 
 class MeasurementReader {
@@ -147,7 +161,7 @@ class MeasurementReader {
 
   // Returns the cell with the unit of its column, unless it has its own.
   std::string quantity_at(std::size_t index) {
-    const std::string number = table_.number(index);
+    const std::string number = without_exponent(table_.number(index));
     const bool is_bare = !parse_measured(number, "") && parse_measured(number, "ns");
     return is_bare ? number + headings_[index].unit : number;
   }
@@ -178,7 +192,8 @@ class MeasurementReader {
     } else {
       const bool is_number = parse_measured(table_.number(index), "s").has_value();
       read_setting({.kind = Value::Kind::string,
-                    .text = is_number ? table_.number(index) : std::string(table_.cell(index)),
+                    .text = is_number ? without_exponent(table_.number(index))
+                                      : std::string(table_.cell(index)),
                     .at = table_.at(index),
                     .key = name},
                    point);
