@@ -29,7 +29,8 @@ def test_a_store_that_drops_a_repeated_value_is_found(kind, code, folder):
     (folder / "store.py").write_text(STORE)
     (folder / "s.json").write_text(json.dumps({
         "duration": "5s",
-        "nodes": {"server": {"program": f"python3 -S store.py {kind}", "protocol": "maelstrom"}},
+        "nodes": {"server": {"program": f"python3 -S store.py {kind}", "protocol": "maelstrom",
+                             "config": {"workload": "lin-kv"}}},
         "workload": {"clients": 2, "arrivals": {"poisson": "10/s"},
                      "operations": {"read": 1, "write": 1}}}))
     simulator.ballast("sweep", "s.json", "--profile", "maelstrom", "--seeds", "1..40",

@@ -35,7 +35,10 @@ bool suits_repeated_values(const Swept& swept) {
          mix.total() == std::uint64_t{mix.read} + mix.write + mix.cas + mix.delete_ &&
          scenario.check.events.empty() && !scenario.check.liveness && !scenario.has_template() &&
          !scenario.workload->has_fresh_keys() && pins_allow_fresh_keys(scenario) &&
-         pinned_against_own_pace(scenario).empty();
+         pinned_against_own_pace(scenario).empty() &&
+         first_pinned(scenario, {"workload.script", "workload.sticky", "workload.spread_reads",
+                                 "workload.read_after_restart"})
+             .empty();
 }
 
 std::uint64_t cost_of_repeated_values(const Swept& swept) {
