@@ -20,7 +20,7 @@ struct BusySlot {
 
 bool suits_busy_run(const Swept& swept);
 // This is about the mean for Ballast's logs and the nodes of tests/bench/nodes.
-inline std::uint64_t cost_of_busy_run(const Swept&) { return 2000; }
+inline std::uint64_t cost_of_busy_run(const Swept&) { return 3000; }
 // The wait for a stuck system would cost a thousand such runs, so their rows check no liveness.
 void draw_busy_run(Scenario& scenario, const Swept& swept, DrawnFaults (*draw)(const BusySlot&));
 
