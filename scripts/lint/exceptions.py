@@ -32,6 +32,7 @@ ALLOWED = {
     ("dependencies", "sim/cli/command_line.cc"): "<malloc.h>, only where glibc has it",
     ("dependencies", "sim/trials/resources.cc"): "asks the kernel for the CPUs and the memory",
     ("file", "sim/trials/resources.cc"): "the limits of a container, for the number of jobs",
+    ("mutable static", "sim/nemesis/table.cc"): "a register that is filled before main()",
     ("thread", "sim/nemesis/baseline_runs.h"): "the threads of a sweep share one result",
     ("thread", "sim/sweep/engine.cc"): "runs the seeds of a sweep in parallel",
     ("thread", "sim/command/interrupt.cc"): "all threads ask whether Ctrl-C was pressed",

@@ -411,10 +411,10 @@ const RestartBaseline& BaselineRuns::restarts(const Scenario& scenario,
   return *shared_->restarts;
 }
 
-const BaselineRuns::Weights& BaselineRuns::seed_weights(
-    const std::function<Weights()>& weigh) const {
+const BaselineRuns::Weights& BaselineRuns::seed_weights(const Swept& swept,
+                                                        Weights (*weigh)(const Swept&)) const {
   const std::scoped_lock lock(shared_->mutex);
-  if (!shared_->seed_weights) shared_->seed_weights = weigh();
+  if (!shared_->seed_weights) shared_->seed_weights = weigh(swept);
   return *shared_->seed_weights;
 }
 

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -70,6 +69,8 @@ struct Baseline {
   std::string why_no_fresh_keys;
 };
 
+struct Swept;
+
 // Makes the runs once, when they are first needed. Threads and copies may share the result.
 class BaselineRuns {
  public:
@@ -84,7 +85,7 @@ class BaselineRuns {
 
   // Calls `weigh` once, and keeps its result: the share of the seeds for each row of the table.
   using Weights = std::vector<std::uint64_t>;
-  const Weights& seed_weights(const std::function<Weights()>& weigh) const;
+  const Weights& seed_weights(const Swept& swept, Weights (*weigh)(const Swept&)) const;
 
  private:
   struct Shared {

@@ -3,11 +3,6 @@
 #include "sim/base/sentence.h"
 
 namespace ballast {
-namespace {
-
-constexpr LogRange load_burst_factor{2, 10};
-
-}  // namespace
 
 Fault& Episode::add_fault_at_event(Time at, Selector nodes, std::uint64_t nth, FaultAction action,
                                    Duration lasts) {
@@ -38,6 +33,7 @@ NodeId Episode::other_member(NodeId previous) {
 
 void Episode::add_load_burst(Time at, Duration lasts) {
   if (context_.clients == 0) return;
+  constexpr LogRange load_burst_factor{2, 10};
   RateChange burst;
   burst.factor = {draw(load_burst_factor), 1};
   add_fault(at, burst, lasts);

@@ -43,7 +43,7 @@ class Episode : protected FaultDraws {
   // Gives the fault with this index an id, by which another can follow it, and returns that.
   const std::string& id_of(std::size_t fault);
 
-  // Makes the clients busier, so that some request meets a short window.
+  // Makes the clients busier, so that the state grows enough for a snapshot.
   void add_load_burst(Time at, Duration lasts);
 
   NodeId any_member() { return {1 + static_cast<std::uint32_t>(random_.below(context_.members))}; }

@@ -91,9 +91,7 @@ class FamilyGenerator : FaultDraws {
   void add_trigger(Fault& fault) {
     fault.lasts = draw_effect_time();
     When& when = fault.when.emplace();
-    if (!last_trigger_event_ || chance(TriggerOdds::new_event))
-      last_trigger_event_ = pick(TriggerOdds::events);
-    when.what = *last_trigger_event_;
+    when.what = pick(TriggerOdds::events);
     const bool is_frequent =
         when.what == TriggerEvent::stated || when.what == TriggerEvent::persisted;
     when.nth = draw(is_frequent ? TriggerOdds::nth_frequent_event : TriggerOdds::nth_rare_event);
@@ -156,7 +154,6 @@ class FamilyGenerator : FaultDraws {
   // The constructor draws these two at random, so swapping them would give each seed other faults.
   Duration mean_gap_;
   Duration mean_duration_;
-  std::optional<TriggerEvent> last_trigger_event_;
 };
 
 FaultAction FamilyGenerator::draw_partition() {

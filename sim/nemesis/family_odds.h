@@ -134,8 +134,6 @@ struct TriggerOdds {
       TriggerEvent::uncommitted, TriggerEvent::uncommitted, TriggerEvent::leaderless,
       TriggerEvent::two_leaders, TriggerEvent::candidates,  TriggerEvent::stated,
       TriggerEvent::stated,      TriggerEvent::persisted,   TriggerEvent::persisted};
-  // A trigger draws its event anew, or else waits for the same event as the previous trigger.
-  static constexpr Ratio new_event{1, 4};
   // A trigger fires at every nth occurrence. Nodes state facts and persist records all the time, so
   // these two events get a larger n.
   static constexpr LogRange nth_frequent_event{1, 40};

@@ -11,7 +11,7 @@
 
 namespace ballast {
 
-// Numbers the random streams that generate faults. Changing a number gives each seed other faults.
+// Numbers the random streams that generate faults.
 struct NemesisStream {
   static constexpr std::uint64_t extra_family = ~std::uint64_t{0};
   static constexpr std::uint64_t ordinary_families = 0;

@@ -21,7 +21,6 @@ namespace ballast {
 // al., "Swarm Testing", ISSTA 2012). The last three are outside the fault model of consensus
 // algorithms.
 //
-// A family's position numbers its random stream, so moving a family changes its faults.
 //   partition   the network falls apart: halves, minorities, single nodes
 //   one_way     links that carry one direction only
 //   partial     partitions that isolate no node completely: bridges, rings, stars
@@ -202,7 +201,8 @@ struct Profile {
           "vary_options", &Profile::vary_options,
           "The share of runs that also randomise the algorithms' options (timeouts, batch sizes)."),
       field("network", &Profile::network,
-            "The share of runs that also randomise the network's delay, loss and duplication."),
+            "The share of runs that also randomise the network's delay, loss and duplication. As "
+            "many have slower disks, if `families` has \"slow\"."),
       field("vary_clients", &Profile::vary_clients,
             "The share of runs whose clients look for stale state, with some of the workload's "
             "options sticky, spread_reads, read_back and a shorter retry_after. Applies only to "

@@ -24,6 +24,8 @@ struct DelayLimits {
   static constexpr std::int64_t delays_per_tolerated_round_trip = 4;
   // A TCP handshake adds a second round trip.
   static constexpr std::int64_t tcp_round_trips = 2;
+  // Few faults would fall between the sending and the arrival of a much quicker message.
+  static constexpr std::int64_t range = 16;
   // Delays have a range to be drawn from, however short the timeouts are.
   static constexpr Duration lower_bound = 1_us;
   static constexpr Duration min_upper_bound = 2_us;
@@ -31,7 +33,7 @@ struct DelayLimits {
 
 // Unless a comment says otherwise, a Ratio is the probability that a varied network gets the trait.
 struct NetworkOdds {
-  static constexpr Ratio no_loss{1, 2};
+  static constexpr Ratio no_loss{3, 4};
   static constexpr LogRange loss_per_mille{1, 400};
   // TCP turns each loss into a wait for a retransmission, so it gets at most 10 %.
   static constexpr std::uint64_t tcp_loss_divisor = 4;

@@ -68,8 +68,7 @@ RegisterRow::RegisterRow(const NemesisRow& row) {
 std::span<const NemesisRow> nemesis_table() { return registered_rows(); }
 
 const NemesisRow& row_of_seed(const Swept& swept, std::uint64_t seed) {
-  const std::vector<std::uint64_t>& weights =
-      swept.baseline_runs.seed_weights([&] { return weigh_seeds(swept); });
+  const std::vector<std::uint64_t>& weights = swept.baseline_runs.seed_weights(swept, weigh_seeds);
   const std::uint64_t sum = std::ranges::fold_left(weights, std::uint64_t{0}, std::plus{});
   // The profile may ask only for rows that do not suit.
   if (sum == 0) return *std::ranges::find(nemesis_table(), "random_times", &NemesisRow::name);

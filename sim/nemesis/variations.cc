@@ -103,7 +103,8 @@ void vary_cpu(Scenario& scenario, Stream& random) {
 void vary_network(Scenario& scenario, Stream& random) {
   const NetworkSpec defaults;
   const Duration longest = std::max(max_tolerated_delay(scenario), DelayLimits::min_upper_bound);
-  const Duration lower_limit = log_uniform_time(random, DelayLimits::lower_bound, longest);
+  const Duration lower_limit = log_uniform_time(
+      random, std::max(longest / DelayLimits::range, DelayLimits::lower_bound), longest);
   const Duration upper_limit = log_uniform_time(random, lower_limit, longest);
   const std::uint64_t loss =
       NetworkOdds::no_loss.happens(random.next()) ? 0 : NetworkOdds::loss_per_mille.draw(random);
@@ -244,6 +245,18 @@ void shorten_run(Scenario& scenario, Stream& random) {
   const Duration shortest = earliest_end - Time{};
   if (shortest < scenario.duration && !scenario.is_pinned("duration"))
     scenario.end_at(log_uniform_time(random, shortest, scenario.duration));
+}
+
+void add_slow_disks(Scenario& scenario) {
+  // The first start of real servers stays quick, and may come from kept disks.
+  const Duration start = scenario.workload->earliest_start();
+  if (scenario.is_pinned("disk.flush") || start >= scenario.duration) return;
+  Fault& fault = scenario.faults.emplace_back();
+  fault.at += start;
+  fault.action = SlowDisk{.nodes = Selector::all(),
+                          .flush = Distribution::uniform({}, max_tolerated_delay(scenario))};
+  fault.lasts = scenario.duration - start;
+  fault.optional = true;
 }
 
 void add_heavy_tailed_delays(Scenario& scenario) {

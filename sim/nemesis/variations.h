@@ -50,6 +50,10 @@ void use_script(Workload& workload, std::vector<ScriptedOperation> operations);
 // covers the start of the workload and the scenario's own faults.
 void shorten_run(Scenario& scenario, Stream& random);
 
+// Makes flushes as slow as the slowest drawn links, so that more faults meet unflushed records.
+// REQUIRES a workload.
+void add_slow_disks(Scenario& scenario);
+
 // Approximates an asynchronous scheduler with heavy-tailed delays on all links. The delays are a
 // fault, so shrinking can remove them. They last all the time, and so would hide a pinned latency.
 void add_heavy_tailed_delays(Scenario& scenario);

@@ -14,19 +14,18 @@ namespace ballast {
 namespace {
 
 // Returns the drawn faults, shifted for servers that start slowly; see StartupOdds.
-std::vector<Fault> faults_after_start(
-    const Scenario& scenario, const Swept& swept,
-    const std::function<std::vector<Fault>(const NemesisContext&)>& draw_faults) {
+std::vector<Fault> faults_after_start(const Scenario& scenario, const Swept& swept,
+                                      DrawFaults draw_faults) {
   NemesisContext context = swept.context(scenario);
   if (scenario.all_have(Ability::instant_start) || !scenario.workload ||
       scenario.workload->earliest_start() >= context.duration)
-    return draw_faults(context);
+    return draw_faults(swept.profile, context, scenario.seed);
   Stream random = swarm_stream(scenario.seed, SwarmStream::startup);
   const bool is_early =
       StartupOdds::early_faults.happens(random.next()) && !scenario.has_template();
   const Duration fault_offset = is_early ? Duration{} : scenario.workload->earliest_start();
   context.duration -= fault_offset;
-  std::vector<Fault> faults = draw_faults(context);
+  std::vector<Fault> faults = draw_faults(swept.profile, context, scenario.seed);
   for (Fault& fault : faults) fault.at += fault_offset;
   if (is_early && swept.profile.has(Family::crash)) {
     const Duration mean_flush_time = mean_of(scenario.disk_of(scenario.groups.front()).flush);
@@ -51,6 +50,9 @@ void finish_wide_run(Scenario& scenario, const Swept& swept, std::vector<Fault> 
   const Baseline& baseline = swept.baseline;
   Stream random = swarm_stream(scenario.seed, SwarmStream::delivery);
   if (swept.profile.asynchronous_share.happens(random.next())) add_heavy_tailed_delays(scenario);
+  if (swept.profile.network.happens(random.next()) && swept.profile.has(Family::slow) &&
+      !baseline.record_kinds.empty())
+    add_slow_disks(scenario);
   add_faults(scenario, std::move(faults), random);
   const Ratio kept_share{static_cast<std::uint64_t>(scenario.duration.ns),
                          static_cast<std::uint64_t>(swept.scenario.duration.ns)};
@@ -71,8 +73,7 @@ void finish_wide_run(Scenario& scenario, const Swept& swept, std::vector<Fault> 
   }
 }
 
-void draw_spread_run(Scenario& scenario, const Swept& swept,
-                     const std::function<std::vector<Fault>(const NemesisContext&)>& draw_faults) {
+void draw_spread_run(Scenario& scenario, const Swept& swept, DrawFaults draw_faults) {
   vary_settings(scenario, swept.profile);
   Stream random = swarm_stream(scenario.seed, SwarmStream::length);
   if (swept.profile.short_run_share.happens(random.next()) && may_be_shortened(scenario))

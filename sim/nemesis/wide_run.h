@@ -1,7 +1,6 @@
 // The parts of the runs that keep the scenario's nodes and the pace of its clients.
 #pragma once
 
-#include <functional>
 #include <vector>
 
 #include "sim/nemesis/table.h"
@@ -20,9 +19,11 @@ struct FreshKeyOdds {
 void finish_wide_run(Scenario& scenario, const Swept& swept, std::vector<Fault> faults,
                      FreshKeyOdds fresh_keys);
 
+using DrawFaults = std::vector<Fault> (*)(const Profile&, const NemesisContext&,
+                                          std::uint64_t seed);
+
 // Varies the scenario, perhaps shortens it, and spreads the drawn faults over its duration.
-void draw_spread_run(Scenario& scenario, const Swept& swept,
-                     const std::function<std::vector<Fault>(const NemesisContext&)>& draw_faults);
+void draw_spread_run(Scenario& scenario, const Swept& swept, DrawFaults draw_faults);
 std::uint64_t cost_of_spread_run(const Swept& swept);
 
 }  // namespace ballast

@@ -205,10 +205,10 @@ TEST_CASE("random crashes reach a store behind a balancer, but not its independe
   CHECK_FALSE(crashes_members("endpoint"));
 }
 
-TEST_CASE("even the shortest run has a liveness phase, unless it is dense") {
+TEST_CASE("even the shortest run has a liveness phase, unless its clients are busy or scripted") {
   Profile profile = *find_profile("default");
   profile.short_run_share = {1, 1};
-  profile.dense_share = profile.episode_share = {0, 1};
+  profile.dense_share = profile.episode_share = profile.vary_clients = {0, 1};
   std::uint64_t brief = 0;
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     CAPTURE(seed);

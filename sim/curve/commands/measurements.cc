@@ -1,8 +1,6 @@
 #include "sim/curve/commands/measurements.h"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <set>
 
 #include "sim/base/measured.h"
@@ -42,16 +40,11 @@ NamedHeading split_off_unit(const std::string& heading) {
   return {text.substr(0, text.find_last_not_of("_ ", mark - 1) + 1), unit};
 }
 
-// Writes 1.5e+02 as 150. Any other text stays as it is, and so does an absurd number.
-std::string without_exponent(std::string text) {
-  double value = 0;
-  const char* const end = text.data() + text.size();
-  if (const auto read = std::from_chars(text.data(), end, value);
-      read.ec != std::errc{} || read.ptr != end)
-    return text;
-  std::array<char, 40> plain{};
-  const auto written = std::to_chars(plain.begin(), plain.end(), value, std::chars_format::fixed);
-  return written.ec == std::errc{} ? std::string(plain.begin(), written.ptr) : text;
+// Writes 1.5e+02 as 150, to nine decimals. Any other text stays as it is.
+std::string without_exponent(const std::string& text) {
+  const bool is_bare = text.find_first_of("eE") != text.npos && !parse_measured(text, "");
+  const std::optional<Duration> billionths = is_bare ? parse_measured(text, "s") : std::nullopt;
+  return billionths ? short_fixed_point(billionths->ns, 9) : text;
 }
 
 class MeasurementReader {

@@ -220,15 +220,17 @@ class EventDrivenGenerator : FaultDraws {
   std::vector<Kind> weighted_kinds_;  // A kind of weight n appears n times.
 };
 
+std::vector<Fault> faults_at_events(const Profile& profile, const NemesisContext& context,
+                                    std::uint64_t seed) {
+  Stream random(seed, Purpose::nemesis, NemesisStream::extra_family);
+  std::vector<Fault> faults =
+      faults_of_families(extra_family(profile, random), profile, context, seed);
+  faults.append_range(EventDrivenGenerator(profile, context, seed).schedule());
+  return faults;
+}
+
 void draw_at_events(Scenario& scenario, const Swept& swept) {
-  const std::uint64_t seed = scenario.seed;
-  draw_spread_run(scenario, swept, [&](const NemesisContext& context) {
-    Stream random(seed, Purpose::nemesis, NemesisStream::extra_family);
-    std::vector<Fault> faults =
-        faults_of_families(extra_family(swept.profile, random), swept.profile, context, seed);
-    faults.append_range(EventDrivenGenerator(swept.profile, context, seed).schedule());
-    return faults;
-  });
+  draw_spread_run(scenario, swept, faults_at_events);
 }
 
 const RegisterRow at_events_row({.name = "at_events",

@@ -23,8 +23,6 @@ struct FailoverOdds {
   static constexpr Ratio election_by_timeout{1, 3};
   static constexpr LogRange early_timer_count{1, 4};
   static constexpr PercentOfTimeout early_timer_gap{1, 50};
-  // More requests make it likelier that one meets the short time in which two nodes lead.
-  static constexpr std::int64_t max_load_burst_timeouts = 2;
 };
 
 // A second fault comes at about the time of the victim's outage, to disturb the failover.
@@ -86,10 +84,6 @@ class FailoverEpisode : Episode {
     for (std::uint64_t more = draw(FailoverOdds::second_fault_count); more > 0; --more)
       add_second_fault(victim, start_, lasts);
     if (!chance(FailoverOdds::election_by_timeout)) add_early_election(start_);
-    if (coin_flip()) {
-      add_load_burst(start_, std::min(lasts, context_.inactivity_timeout *
-                                                 FailoverOdds::max_load_burst_timeouts));
-    }
     return finish(start_ + lasts);
   }
 

@@ -12,7 +12,6 @@ struct RoundOdds {
   static constexpr LogRange round_count{10, 70};
   // The last election waits until most faults have ended.
   static constexpr TripRange time_before_last_election{{2, 1}, {12, 1}};
-  static constexpr Ratio repeats_timer{1, 3};  // See ProgramOdds::timer_repetitions.
 };
 
 // Swarm testing: a run picks one value from each list, as the percentage of its rounds that get
@@ -219,9 +218,7 @@ class TermGenerator : FaultDraws {
   // The initialisers draw random numbers, so reordering them would give each seed other faults.
   const int max_term_trips_ = pick(TermOdds::max_trips);
   const std::uint64_t timer_repetitions_ =
-      context_.may_count_ticks && chance(RoundOdds::repeats_timer)
-          ? draw(ProgramOdds::timer_repetitions)
-          : 1;
+      context_.may_count_ticks && coin_flip() ? draw(ProgramOdds::timer_repetitions) : 1;
   // Each is the percentage of this run's rounds that get the fault, except that clog_percent_ is
   // the share of cuts that hold messages back.
   const int split_percent_ = pick(RoundMixOdds::splits);

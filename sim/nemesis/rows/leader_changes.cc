@@ -22,7 +22,6 @@ struct LeaderChangeOdds {
   // Some messages arrive only one or two leaders later.
   static constexpr LogRange messages_per_straggler{3, 16};
   static constexpr PercentOfTimeout straggler_delay{50, 300};
-  static constexpr Ratio load_burst{1, 4};
   // Shortly before its outage, the victim's writes may stop reaching some of its peers.
   static constexpr PercentOfTimeout partial_replication_time{5, 40};
 };
@@ -46,7 +45,6 @@ class LeaderChangesEpisode : Episode {
     }
     if (chance(Odds::slow_links)) add_slow_links(end - start_);
     if (coin_flip()) add_stragglers(end - start_);
-    if (chance(Odds::load_burst)) add_load_burst(start_, end - start_);
     return finish(end);
   }
 
@@ -74,7 +72,7 @@ class LeaderChangesEpisode : Episode {
   }
 };
 
-const RegisterRow leader_changes_row(row_of_episodes<LeaderChangesEpisode>("leader_changes", 1,
+const RegisterRow leader_changes_row(row_of_episodes<LeaderChangesEpisode>("leader_changes", 2,
                                                                            Family::partition));
 
 }  // namespace

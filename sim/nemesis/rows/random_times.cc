@@ -7,10 +7,11 @@ namespace ballast {
 namespace {
 
 void draw_at_random_times(Scenario& scenario, const Swept& swept) {
-  draw_spread_run(scenario, swept, [&](const NemesisContext& context) {
-    return faults_of_families(enabled_families(swept.profile, scenario.seed), swept.profile,
-                              context, scenario.seed);
-  });
+  draw_spread_run(scenario, swept,
+                  [](const Profile& profile, const NemesisContext& context, std::uint64_t seed) {
+                    return faults_of_families(enabled_families(profile, seed), profile, context,
+                                              seed);
+                  });
 }
 
 const RegisterRow random_times_row({.name = "random_times",

@@ -65,7 +65,7 @@ class RotatingQuorumEpisode : Episode {
   }
 };
 
-const RegisterRow rotating_quorum_row(row_of_episodes<RotatingQuorumEpisode>("rotating_quorum", 6,
+const RegisterRow rotating_quorum_row(row_of_episodes<RotatingQuorumEpisode>("rotating_quorum", 5,
                                                                              Family::partition));
 
 }  // namespace

@@ -41,7 +41,8 @@ def best_shares(rates, rows):
     """Gives one step after another to the row that gains most by it."""
     shares = collections.Counter()
     for _ in range(STEPS):
-        shares[max(rows, key=lambda row: expected_finds(rates, {**shares, row: shares[row] + 1}))] += 1
+        gains = {row: expected_finds(rates, {**shares, row: shares[row] + 1}) for row in rows}
+        shares[max(gains, key=gains.get)] += 1
     return shares
 
 
@@ -52,10 +53,12 @@ def main():
     rows = sorted({row for by_row in rates.values() for row in by_row})
     shares = best_shares(rates, rows)
     count = expected_finds(rates, shares)
-    print(f"{count:.1f} of {len(rates)} mistakes\n\n| row | share | lost without it |\n|---|--:|--:|")
+    print(f"{count:.1f} of {len(rates)} mistakes\n")
+    print("| row | share | lost without it |\n|---|--:|--:|")
     for row in rows:
         others = best_shares(rates, [each for each in rows if each != row])
-        print(f"| `{row}` | {shares[row] / STEPS:.0%} | {count - expected_finds(rates, others):.2f} |")
+        lost = count - expected_finds(rates, others)
+        print(f"| `{row}` | {shares[row] / STEPS:.0%} | {lost:.2f} |")
     unseen = 0
     for family in {mistake.split(".")[0] for mistake in rates}:
         own = {key: value for key, value in rates.items() if key.split(".")[0] == family}
