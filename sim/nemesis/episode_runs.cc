@@ -17,7 +17,7 @@ struct EpisodeRunOdds {
   // The last episode begins within this many timeouts. The start of the nodes and the first
   // election are paid once for each run, so a run has room for several episodes.
   static constexpr LogRange length_in_timeouts{3, 12};
-  static constexpr std::int64_t usual_length_in_timeouts = 12;
+  static constexpr std::int64_t usual_length_in_timeouts = 20;  // with the final reads
   // Long timeouts must not make a run of a busy scenario many times as expensive as the user chose.
   static constexpr std::int64_t max_length_in_durations = 4;
   // A scenario gets episodes only if it has this much time after its first answer.

@@ -210,7 +210,7 @@ TEST_CASE("even the shortest run has a liveness phase, unless its clients are bu
   profile.short_run_share = {1, 1};
   profile.dense_share = profile.episode_share = profile.vary_clients = {0, 1};
   std::uint64_t brief = 0;
-  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     CAPTURE(seed);
     const Scenario drawn = with_random_faults(swept(with_clients), profile, seed);
     const RunOutcome outcome = run(drawn);

@@ -70,10 +70,12 @@ void draw_repeated_values(Scenario& scenario, const Swept& swept) {
     script.push_back(ScriptedOperation::of(at, client, command));
   }
   use_script(*scenario.workload, std::move(script));
-  scenario.duration = at - Time{} + timeout;
+  scenario.duration = at - Time{};
   std::vector<Fault> faults = faults_of_families(extra_family(swept.profile, random), swept.profile,
                                                  swept.context(scenario), scenario.seed);
   add_faults(scenario, std::move(faults), random);
+  end_faults(scenario, 0);
+  scenario.duration += timeout * RunLengthLimits::last_requests_in_timeouts;
 }
 
 const RegisterRow repeated_values_row({.name = "repeated_values",
