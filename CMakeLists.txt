@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(ballast VERSION 0.4.0 LANGUAGES CXX)
+project(ballast VERSION 0.5.0 LANGUAGES CXX)
 
 # conda-forge has no cross compiler of version 16.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16

@@ -1,4 +1,4 @@
-# Publishes a release for a tag such as v0.4.0: the packages with their checksums, and the guide on
+# Publishes a release for a tag such as v0.5.0: the packages with their checksums, and the guide on
 # GitHub Pages. ../CONTRIBUTING.md says what the repository needs for that.
 name: release
 on:

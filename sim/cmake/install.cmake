@@ -32,7 +32,7 @@ set(staged ${PROJECT_BINARY_DIR}/package)
 configure_package_config_file(sim/cmake/ballast-config.cmake.in ${staged}/ballast-config.cmake
   INSTALL_DESTINATION ${package} PATH_VARS shared)
 write_basic_package_version_file(${staged}/ballast-config-version.cmake
-  COMPATIBILITY SameMinorVersion)
+  COMPATIBILITY SameMajorVersion)
 install(FILES ${staged}/ballast-config.cmake ${staged}/ballast-config-version.cmake
   DESTINATION ${package})
 

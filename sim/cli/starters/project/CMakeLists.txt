@@ -7,7 +7,7 @@ set(BALLAST_SOURCE_DIR "" CACHE PATH "A checkout of Ballast; empty to use the in
 if(BALLAST_SOURCE_DIR)
   add_subdirectory(${BALLAST_SOURCE_DIR} ballast)
 else()
-  find_package(ballast 0.4 REQUIRED)
+  find_package(ballast 0.5 REQUIRED)
 endif()
 
 ballast_add_simulator(mynode_sim mynode.cc)
