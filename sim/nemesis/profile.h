@@ -111,7 +111,6 @@ struct Profile {
   Ratio episode_share{0, 1};
   std::vector<std::string> episodes = all_episodes();
   Ratio restart_share{0, 1};
-  // Each of the next five is the share of runs with those faults or clients.
   Ratio few_families_share{1, 4};
   Ratio triggered_share{1, 2};
   Ratio event_driven_share{1, 3};
@@ -121,7 +120,6 @@ struct Profile {
   TimeoutMultiples duration{{1, 10}, {10, 1}};
   Ratio permanent_share{1, 16};
   Ratio targeted{1, 2};  // This share of the faults picks its node by role.
-  // These shares of the runs randomise the algorithm's options, the network and the clients.
   Ratio vary_options{1, 2};
   Ratio network{1, 2};
   Ratio vary_clients{0, 1};
@@ -136,7 +134,7 @@ struct Profile {
   std::string only_row;  // No key sets this. A measurement gives one row all the work.
 
   // Returns the share in parts of a number that all usual denominators divide.
-  std::uint64_t work_for(WorkShare share) const;
+  std::uint64_t work_for(WorkShare share, bool has_restarts) const;
   bool has(Family family) const { return std::ranges::find(families, family) != families.end(); }
   // Returns an error message, or an empty string if the shares fit together.
   std::string problem() const;
@@ -207,8 +205,7 @@ struct Profile {
             "The share of runs whose clients look for stale state, with some of the workload's "
             "options sticky, spread_reads, read_back and a shorter retry_after. Applies only to "
             "clients that retry, and to runs that could end early; see `short_run_share`. With 0, "
-            "no run "
-            "repeats values either."),
+            "no run repeats values either."),
       field("cpu_share", &Profile::cpu_share,
             "The share of runs in which messages have small random CPU costs, so that "
             "timers and messages queue. Applies only if the scenario has no `cpu`."),
@@ -227,7 +224,7 @@ struct Profile {
             "The share of crashes that may take down a majority or all at once; the others keep a "
             "majority up."),
       field("cuts_clients", &Profile::cuts_clients,
-            "Whether the family \"partition\" may also cut clients off from servers."),
+            "Whether a partition may also cut clients off from servers."),
       field("liveness", &Profile::liveness,
             "How long a healed quorum may go without progress after the faults, in inactivity "
             "timeouts; 0 turns the check off.")};

@@ -28,10 +28,12 @@ std::uint64_t work_of(const NemesisRow& row, const Swept& swept) {
   if (!row.is_drawn_for(swept)) return 0;
   if (!swept.profile.only_row.empty()) return row.name == swept.profile.only_row;
   std::uint64_t weights = 0;
+  bool has_restarts = false;
   for (const NemesisRow& each : nemesis_table()) {
+    has_restarts |= each.share == WorkShare::restarts && each.is_drawn_for(swept);
     if (each.share == row.share && each.is_drawn_for(swept)) weights += each.weight;
   }
-  return Ratio{row.weight, weights}.of(swept.profile.work_for(row.share));
+  return Ratio{row.weight, weights}.of(swept.profile.work_for(row.share, has_restarts));
 }
 
 // Returns the rows' shares of the seeds, in proportion to each other.

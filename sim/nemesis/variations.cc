@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "sim/base/mean.h"
 #include "sim/base/sentence.h"
 #include "sim/nemesis/baseline_runs.h"
 #include "sim/nemesis/scenario_odds.h"
@@ -250,11 +251,14 @@ void shorten_run(Scenario& scenario, Stream& random) {
 void add_slow_disks(Scenario& scenario) {
   // The first start of real servers stays quick, and may come from kept disks.
   const Duration start = scenario.workload->earliest_start();
-  if (scenario.is_pinned("disk.flush") || start >= scenario.duration) return;
+  const NodeGroup& first = scenario.groups.front();
+  const Duration slowest = max_tolerated_delay(scenario);
+  if (!first_pinned(scenario, {"disk.flush", "nodes." + first.name + ".disk.flush"}).empty() ||
+      start >= scenario.duration || mean_of(scenario.disk_of(first).flush) * 2 >= slowest)
+    return;
   Fault& fault = scenario.faults.emplace_back();
   fault.at += start;
-  fault.action = SlowDisk{.nodes = Selector::all(),
-                          .flush = Distribution::uniform({}, max_tolerated_delay(scenario))};
+  fault.action = SlowDisk{Selector::all(), Distribution::uniform({}, slowest)};
   fault.lasts = scenario.duration - start;
   fault.optional = true;
 }

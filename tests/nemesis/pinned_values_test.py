@@ -58,3 +58,13 @@ def test_a_note_says_what_a_pinned_value_costs(folder, assignment, codes):
     done = simulator.ballast("sweep", "s.json", "--set", assignment, "--seeds", "1..2", "--json",
                              code=(0, 2))
     assert codes_of(json.loads(done.stdout)["notes"]) == codes
+
+
+@pytest.mark.parametrize("words", [["--set", "nodes.server.disk.flush=1ms"], []])
+def test_no_run_hides_a_pinned_or_slow_disk(folder, words):
+    (folder / "s.json").write_text(json.dumps(SCENARIO | {"disk": {"flush": "40ms"}}))
+    (folder / "p.json").write_text(json.dumps({
+        "name": "p", "families": ["slow"], "family_probability": 0, "few_families_share": 0,
+        "network": 1, "vary_options": 0, "event_cap_share": 1}))
+    simulator.ballast("run", "s.json", "--profile", "p.json", *words, "--out", "out", code=(0, 2))
+    assert "slow_disk" not in (folder / "out/scenario.resolved.json").read_text()

@@ -49,9 +49,10 @@ TEST_CASE("each key of the profile gets between half and twice its share of the 
     all_events += static_cast<double>(outcome.counters.events);
   }
   REQUIRE(events.size() == 4);  // These nodes keep no files.
-  for (const auto& each : events) all_work += static_cast<double>(profile.work_for(each.first));
+  for (const auto& each : events)
+    all_work += static_cast<double>(profile.work_for(each.first, false));
   for (const auto& [share, count] : events) {
-    const double wanted = static_cast<double>(profile.work_for(share)) / all_work;
+    const double wanted = static_cast<double>(profile.work_for(share, false)) / all_work;
     CHECK(count / all_events > wanted / 2);
     CHECK(count / all_events < wanted * 2);
   }
@@ -69,7 +70,8 @@ TEST_CASE("the rows that do not suit a scenario leave their work to the others" 
   CHECK_FALSE(of_two_nodes.contains("rotating_quorum"));
   CHECK(of_two_nodes.contains("failover"));
   profile.restart_share = {1, 1};
-  CHECK(shares_of_seeds(raft_with(R"("count": 3)"), profile)["random_times"] > 0.999);
+  CHECK(shares_of_seeds(raft_with(R"("count": 2)"), profile) == of_two_nodes);
+  CHECK(shares_of_seeds(raft_with(R"("count": 1)"), profile).contains("each_write"));
 }
 
 TEST_CASE("a share of 0 turns its rows off, and a share of 1 the others" * needs({"raft"})) {

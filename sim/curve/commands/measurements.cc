@@ -44,7 +44,7 @@ NamedHeading split_off_unit(const std::string& heading) {
 std::string without_exponent(const std::string& text) {
   const bool is_bare = text.find_first_of("eE") != text.npos && !parse_measured(text, "");
   const std::optional<Duration> billionths = is_bare ? parse_measured(text, "s") : std::nullopt;
-  return billionths ? short_fixed_point(billionths->ns, 9) : text;
+  return billionths > Duration{} ? short_fixed_point(billionths->ns, 9) : text;
 }
 
 class MeasurementReader {

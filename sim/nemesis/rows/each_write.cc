@@ -45,7 +45,8 @@ class WriteCrashGenerator : FaultDraws {
 };
 
 bool suits_each_write(const Swept& swept) {
-  return suits_busy_run(swept) && !swept.baseline.groups_with_files.empty();
+  return suits_busy_run(swept) && (!swept.baseline.groups_with_files.empty() ||
+                                   swept.scenario.groups[*swept.baseline.store_group].count == 1);
 }
 
 void draw_each_write(Scenario& scenario, const Swept& swept) {
