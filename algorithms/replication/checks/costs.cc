@@ -1,6 +1,7 @@
 // Measures what a replication scheme costs.
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -49,6 +50,8 @@ class CostMeter final : public Meter {
     messages_ += from != to && on_data_path_[from] && on_data_path_[to];
   }
   void on(const Invoked& invoked, const StatedFact& heard) {
+    if (invoked.operation != Operation::read && invoked.operation != Operation::work)
+      ++writes_of_[{invoked.key, invoked.value}].unanswered;
     open_[session_of(invoked.request)] = {invoked, heard.at, heard.event, last_write_[invoked.key]};
     has_deletes_ |= invoked.operation == Operation::delete_;
   }
@@ -63,8 +66,10 @@ class CostMeter final : public Meter {
       return;
     }
     writes_.push_back(heard.at - open.at);
+    Writes& of_value = writes_of_[{open.call.key, open.call.value}];
+    --of_value.unanswered;
     if (open.call.operation == Operation::cas && returned.value == 0) return;
-    completed_[open.call.value] = heard.event;
+    of_value.last_end = heard.event;
     EventId& last = last_write_[open.call.key];
     last = std::max(last, open.event);
   }
@@ -95,11 +100,18 @@ class CostMeter final : public Meter {
     EventId last_write;  // of its key, when it began
   };
 
-  // Generated values are unique, except for the 0 that deletes leave.
+  // The writes of one value to one key.
+  struct Writes {
+    std::int64_t unanswered = 0;
+    EventId last_end;
+  };
+
+  // A value is stale if a later write has followed all writes of it. Deletes leave a 0.
   bool is_stale(std::int64_t value, const Open& read) const {
     if (value == 0) return read.last_write && !has_deletes_;
-    const EventId* completed = completed_.find(value);
-    return completed != nullptr && *completed <= read.last_write;
+    const auto found = writes_of_.find({read.call.key, value});
+    return found != writes_of_.end() && found->second.unanswered == 0 && found->second.last_end &&
+           found->second.last_end <= read.last_write;
   }
   static Duration median(std::vector<Duration>& all) {
     std::stable_sort(all.begin(), all.end());
@@ -109,7 +121,7 @@ class CostMeter final : public Meter {
   PerNode<std::uint8_t> on_data_path_;
   FlatMap<SessionKey, Open> open_;
   FlatMap<std::uint64_t, EventId> last_write_;  // by key: the latest start of a completed write
-  FlatMap<std::int64_t, EventId> completed_;    // by value: the end of its write
+  std::map<std::pair<std::uint64_t, std::int64_t>, Writes> writes_of_;
   std::vector<Duration> reads_;
   std::vector<Duration> writes_;
   std::uint64_t messages_ = 0;
