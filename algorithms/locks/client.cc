@@ -359,8 +359,10 @@ void LockClient::take_result(const Reply& reply, Step<LockClient>& step) {
         if (is_mine(result.holder)) handle.token = result.token;
         return;
       }
-      if (is_mine(result.holder) && is_late(handle, step))
+      if (is_mine(result.holder) && is_late(handle, step)) {
+        handle.token = result.token;
         return finish(handle, {Outcome::failed, 0, {}}, step);
+      }
       handle.is_confirmed = is_mine(result.holder);
       if (handle.is_confirmed) return take_lock(handle, result.token, step);
       return finish(handle, {}, step);

@@ -151,9 +151,9 @@ struct ServiceConfig : AlgorithmConfig {
       field(
           "renewal_timeout", &ServiceConfig::renewal_timeout,
           "If this is set, a holder's repeated acquire writes to the store, and any acquire fails "
-          "if it takes longer, as with Patroni's retry_timeout. The holder then loses the lock "
-          "only if its session is in jeopardy. With null, the client alone answers a repeated "
-          "acquire.")
+          "if it takes longer, as with Patroni's retry_timeout. A holder learns that only with "
+          "the late answer, and keeps the lock, unless its session is in jeopardy. With null, the "
+          "client alone answers a repeated acquire.")
           .group_wide()
           .at_least(one_millisecond)
           .at_most(one_day)
