@@ -190,7 +190,7 @@ Load load_of(Draft& draft) {
 }
 
 // The groups after the proxy. Patroni's ttl is 30 s, its retry_timeout 10 s, and its replication
-// asynchronous.
+// asynchronous. Without etcd it lasts for at most its loop_wait and that timeout, which is 20 s.
 std::string servers_text(const Draft& draft, const Load& load) {
   const std::string head = R"("server": { "count": )" + std::to_string(draft.result.servers);
   if (draft.is_patroni)
@@ -200,7 +200,7 @@ std::string servers_text(const Draft& draft, const Load& load) {
     "monitor": { "count": 3, "algorithm": "replica_monitor" },
     "store": { "count": 3, "algorithm": "raft" },
     "cell": { "count": 2, "algorithm": "lock_service",
-      "config": { "lock_delay": "0s", "renewal_timeout": "10s" } },
+      "config": { "style": "zookeeper", "lease": "20s", "renewal_timeout": "10s" } },
     "patroni": { "algorithm": "lock_client", "config": { "hold_limit": "30s" } })";
   return head + R"(, "algorithm": "endpoint",
                 "config": { )" +

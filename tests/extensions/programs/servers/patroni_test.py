@@ -78,13 +78,17 @@ class Patroni(ServerCase):
         self.assertGreater(max(writes), crash + failover)
 
     def seconds_until_writes_end(self, scenario, action, *settings):
-        fault = {"at": "40s", **action}
+        """Returns the mean for two phases of Patroni's loop."""
+        return sum(self.last_write(scenario, at, action, settings) for at in (40, 45)) / 2
+
+    def last_write(self, scenario, at, action, settings):
+        fault = {"at": f"{at}s", **action}
         self.ballast("run", scenario, "--out=out", "--allow-programs", "--set",
-                     f"faults=[{json.dumps(fault)}]", "--set=duration=85s", "--set=check=[]",
+                     f"faults=[{json.dumps(fault)}]", "--set=duration=90s", "--set=check=[]",
                      *settings, code=(0, 2))
         history = map(json.loads, (self.folder / "out/history.jsonl").read_text().splitlines())
         return max(each["time"] for each in history
-                   if (each["type"], each["f"]) == ("ok", "write")) / SECOND - 40
+                   if (each["type"], each["f"]) == ("ok", "write")) / SECOND - at
 
     @pytest.mark.needs_tool("psql", "--servers")
     @pytest.mark.needs_tool("etcd", "--servers")
@@ -101,7 +105,8 @@ class Patroni(ServerCase):
                          lambda store: {"crash": store}):
             real = self.seconds_until_writes_end("patroni.json", fault_of("etcd"))
             model = self.seconds_until_writes_end("model.json", fault_of("store"),
-                                                  "--set=nodes.store.config.like=etcd")
+                                                  "--set=nodes.store.config.like=etcd",
+                                                  "--set=nodes.store.count=1")
             print(f"\n{fault_of('etcd')}: last write at {real:.1f} s, in the model {model:.1f} s")
             self.assertLess(real, 42)
             self.assertAlmostEqual(model, real, delta=10)  # That is one loop_wait.
