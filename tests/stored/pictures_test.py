@@ -36,5 +36,7 @@ def test_every_kind_of_picture_is_drawn_or_has_no_data(result):
     assert draw(result, "all")
 
 
-def test_the_curves_of_all_versions_share_a_picture():
-    assert draw(*VERSIONS.glob("*/models/curve"))
+def test_the_curves_of_several_versions_share_a_picture():
+    curves = sorted(VERSIONS.glob("*/models/curve"))
+    for some in curves[::2], curves[1::2]:  # A picture has at most eight lines.
+        assert draw(*some)

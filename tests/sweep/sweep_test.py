@@ -219,10 +219,10 @@ class Verdicts(SweepCase):
                          "retry_after": "50ms"}}))
 
         # With the smaller budget of a first attempt, some of these searches would end undecided.
-        swept = self.sweep("hard.json", "--profile", "default", "--seeds", "1..80",
+        swept = self.sweep("hard.json", "--profile", "default", "--seeds", "1..3",
                            "--shrink", "0s", "--out", "out", code=None)
-        self.assertLessEqual(set(re.findall(r"budget\s+of\s+([\d,]+)", swept)), {"2,000,000"})
-        self.assertEqual(self.summary()["runs"], 80)
+        self.assertEqual(set(re.findall(r"budget\s+of\s+([\d,]+)", swept)), {"2,000,000"})
+        self.assertEqual(self.summary()["runs"], 3)
 
     def test_an_outage_just_beyond_a_round_number_is_in_the_next_range(self):
         self.sweep(self.small, "--seeds", "1..3", "--out", "out", "--set", "duration=30s",

@@ -79,7 +79,7 @@ def test_a_slow_run_holds_up_no_other_worker(folder):
 def test_a_sweep_shrinks_to_the_same_file_with_any_number_of_jobs(folder):
     shrunk = set()
     for jobs in 1, 2, 32:
-        ballast("sweep", commands.ROOT / "scenarios/quick/raft_five_nodes.json", "--seeds", "1..9",
+        ballast("sweep", commands.ROOT / "scenarios/quick/raft_five_nodes.json", "--seeds=10..18",
                 "--set=bug=vote_not_persisted", '--set=check=["vote_once_per_term"]',
                 "--jobs", jobs, "--out", jobs, code=1)
         files = sorted(folder.glob(f"{jobs}/failures/*/shrunk.json"))
