@@ -171,8 +171,8 @@ TEST_CASE("minimal form: the explicit schedule of a run with random faults reads
           record_message_fates(drawn, seed == 1 ? MessageDelays::record : MessageDelays::omit);
       happened.workload->script = record_operations(drawn);
       // A check that has judged nothing yet lets the clients go on.
-      std::erase_if(*happened.workload->script, [&](const ScriptedOperation& each) {
-        return each.at > Time{} + happened.duration;
+      std::erase_if(*happened.workload->script, [&](const ScriptedOperation& op) {
+        return op.at > Time{} + happened.duration;
       });
       happened.workload->arrivals = Workload{}.arrivals;
       happened.workload->operations = {};

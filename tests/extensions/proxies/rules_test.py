@@ -135,7 +135,8 @@ class Rules(simulator.Case):
         scenario["nodes"]["store"]["config"] = {"like": "etcd"}
         self.assertIn('"renewal_timeout": "10s"', json.dumps(scenario))
         scenario["workload"] |= {"clients": 2, "timeout": "3s", "arrivals": {"poisson": "4/s"}}
-        for flush, least, most in ("500ms", 0, 0), ("13s", 44, 55):
+        # The primary lasts for up to 20 of the fault's 100 s.
+        for flush, least, most in ("500ms", 0, 0), ("13s", 40, 50):
             slow = {"at": "40s", "for": "100s", "slow_disk": {"nodes": "store", "flush": flush}}
             self.fails(scenario | {"duration": "200s", "faults": [slow]}, least, most)
 
