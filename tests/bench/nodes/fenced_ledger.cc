@@ -133,6 +133,7 @@ class Store : public Algorithm {
     publish(step);
   }
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): the host calls it by name
   Heartbeat state() const { return {metadata_.epoch, metadata_.ledger}; }
 
  private:
@@ -201,6 +202,7 @@ class Server : public WithMutants<Server> {
     send_open(step);
   }
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): the host calls it by name
   State state() const {
     const Role role = stage_ == Stage::idle ? Role::standby : Role::leader;
     return {role, stage_, metadata_.epoch, metadata_.ledger, confirmed_};

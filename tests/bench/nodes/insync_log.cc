@@ -116,6 +116,7 @@ class Controller : public Algorithm {
     step.set_timer(Timer::tick, tick_interval);
   }
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): the host calls it by name
   Partition state() const { return partition_; }
 
  private:
@@ -214,6 +215,7 @@ class Broker : public WithMutants<Broker> {
       propose(keeping_up, step);
   }
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): the host calls it by name
   State state() const { return {role_, partition_.epoch, log_.size(), watermark_}; }
 
  protected:

@@ -171,6 +171,7 @@ class Node : public WithMutants<Node> {
     rounds_[key].stage == Stage::backing_off ? prepare(key, step) : send_open(key, step);
   }
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): the host calls it by name
   State state() const {
     State state{first_, 0};
     for (const auto& [key, round] : rounds_) state.waiting += round.requests.size();

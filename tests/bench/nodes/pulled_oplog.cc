@@ -129,6 +129,7 @@ class Node : public WithMutants<Node> {
     if (up_.size() + 1 < majority(step.members().size())) step_down(step);
   }
 
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): the host calls it by name
   State state() const { return {role_, vote_.term, source_, last(), committed_}; }
 
  protected:
