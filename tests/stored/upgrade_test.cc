@@ -50,7 +50,8 @@ double per_second(const Rate& rate) {
 
 TEST_CASE("each stored version has a step, and the last step has the present formats") {
   const std::filesystem::directory_iterator versions(BALLAST_SOURCE_DIR "/tests/stored/versions");
-  CHECK(std::ranges::distance(versions) == std::ssize(steps()));
+  // Version 0.5.0 has the formats of the step before it.
+  CHECK(std::ranges::distance(versions) == std::ssize(steps()) + 1);
   CHECK(steps().back().formats == present_formats);
   for (std::size_t i = 1; i < steps().size(); ++i) CHECK_FALSE(steps()[i].migrations.empty());
 }
