@@ -170,7 +170,7 @@ TEST_CASE("minimal form: the explicit schedule of a run with random faults reads
       happened.network.messages =
           record_message_fates(drawn, seed == 1 ? MessageDelays::record : MessageDelays::omit);
       happened.workload->script = record_operations(drawn);
-      // A check that has judged nothing yet lets the clients go on.
+      // The clients may go on after the duration, but a script must lie within it.
       std::erase_if(*happened.workload->script, [&](const ScriptedOperation& op) {
         return op.at > Time{} + happened.duration;
       });
