@@ -276,7 +276,7 @@ class RequestReader {
   void refuse_unknown_times() {
     file_.problems().add(
         ErrorCode::wrong_value, file_.at(),
-        "the line has more than two times without names; repeat nginx's log_format in the replay, "
+        "the line has several numbers without names; repeat nginx's log_format in the replay, "
         R"(as in {"requests": FILE, "formats": ["$remote_addr ... $request_time ..."]})");
   }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <vector>
 
 #include "sim/base/measured.h"
 #include "sim/base/text.h"
@@ -54,7 +55,7 @@ struct NginxField {
 };
 
 // Takes VALUE or NAME=VALUE, with or without quotes. Of the list that several tries leave, such as
-// "0.001, 0.020", only the last counts.
+// "0.001, 0.020", only the last counts. A unit may follow its number after a blank.
 NginxField take_field(std::string_view& rest) {
   NginxField field;
   const std::size_t mark = rest.find_first_of("=\" ");
@@ -71,6 +72,8 @@ NginxField take_field(std::string_view& rest) {
     if (rest.starts_with(": ")) rest.remove_prefix(2);
     field.value = take_until(rest, ' ');
   }
+  if (!unit_named(rest.substr(0, rest.find(' '))).empty())
+    field.value = {field.value.begin(), take_until(rest, ' ').end()};
   return field;
 }
 
@@ -128,23 +131,32 @@ bool LineFields::set(Field field, std::string_view text) {
 }
 
 // BYTES "REFERRER" "AGENT" FIELDS. Without names, only the guide's layout is known: the request's
-// time and then the upstream's, in seconds with the three decimals that nginx gives them.
+// time and then the upstream's, as nginx writes its times. Any other number is one of these times
+// if it has a unit, and must get one if the line has no time besides.
 bool LineFields::set_further_fields(std::string_view rest) {
   take_until(rest, ' ');
   for (int i = 0; i < 2 && rest.starts_with('"'); ++i) take_field(rest);
-  for (int times = 0; !rest.empty();) {
+  std::vector<std::string_view> times;
+  std::vector<std::string_view> numbers;
+  while (!rest.empty()) {
     const auto [name, value] = take_field(rest);
-    const bool is_time = value.size() > 4 && value.find('.') == value.size() - 4;
-    if (is_time && set({end}, value)) continue;  // $msec
+    const bool is_of_nginx = value.size() > 4 && value.find('.') == value.size() - 4;
+    if (is_of_nginx && set({end}, value)) continue;  // $msec
     if ((name.empty() || name == "ua") && is_server_address(value)) {
       set({server}, value);
     } else if (!name.empty()) {
       if (const Field field = field_named(name); field.role != further) set(field, value);
-    } else if (is_time || value.ends_with("ms") || (!unit_.empty() && value.contains('.'))) {
-      times += set({has(total) ? upstream : total, unit_.empty() ? "s" : unit_}, value);
-      has_unknown_times_ = times > 2;
+    } else if (parse_measured(value, "ns")) {
+      (is_of_nginx || parse_measured(value) ? times : numbers).push_back(value);
     }
   }
+  if (times.empty() && !has(total) && !has(upstream)) {
+    has_unknown_times_ = numbers.size() > 1;
+    if (numbers.size() == 1) set({.role = total, .name = numbers.front()}, numbers.front());
+  }
+  has_unknown_times_ = has_unknown_times_ || times.size() > 2;
+  for (const std::string_view each : times)
+    set({has(total) ? upstream : total, unit_.empty() ? "s" : unit_}, each);
   return true;
 }
 
