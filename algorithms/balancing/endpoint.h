@@ -116,6 +116,8 @@ struct WarmUpOptions {
 };
 
 struct EndpointConfig : AlgorithmConfig {
+  static constexpr std::string_view service_options[] = {"service", "kinds"};
+
   Distribution service = Distribution::exponential(10_ms);
   Ratio speed{1, 1};
   std::uint32_t concurrency = 1;
@@ -161,7 +163,8 @@ struct EndpointConfig : AlgorithmConfig {
       "queue_limit is 0, so no request waits"};
   static constexpr auto fields = Fields{
       field("service", &EndpointConfig::service,
-            "The service time of a request at speed 1, without queueing.")
+            "The service time of a request at speed 1, without queueing. If the workload replays "
+            "a file with service times, those are the default.")
           .for_example(R"({"exponential": "10ms"})")
           .only_if([](auto& c) { return c.kinds.empty(); },
                    "each of the kinds has its own service time"),

@@ -189,6 +189,9 @@ class AlgorithmConfig {
   // each name before the options are read: {"file": NAME, "documents": [...]}, in which every
   // scalar is a string.
   static constexpr std::string_view yaml_files = {};
+  // May name the options that give the service times of jobs. The first is a Distribution, and
+  // defaults to the times of a replayed file.
+  static constexpr std::span<const std::string_view> service_options = {};
 
   virtual Traits traits() const;
   virtual Support support(Operation operation) const;

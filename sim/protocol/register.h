@@ -58,6 +58,7 @@ class Register {
             .has_leading_role = has_leading_role(),
             .metrics = P::metric_names,
             .yaml_files = Config::yaml_files,
+            .service_options = Config::service_options,
             .mutant = &mutant};
   }
 

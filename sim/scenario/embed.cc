@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -45,6 +46,23 @@ Value* file_name_in(Value* body, std::string_view first) {
   }
   Value* name = member(body, first);
   return name != nullptr && name->is(Value::Kind::string) ? name : nullptr;
+}
+
+// Returns a member of the object, which it creates as an empty object if need be.
+Value& object_in(Value& object, const std::string& key) {
+  if (Value* found = object.find(key)) return *found;
+  return object.children.emplace_back(
+      Value{.kind = Value::Kind::object, .at = object.at, .key = key, .key_at = object.at});
+}
+
+const AlgorithmInfo* algorithm_of(Value& group) {
+  const Value* name = member(&group, "algorithm");
+  return name == nullptr ? nullptr : find_algorithm(name->text);
+}
+
+std::span<const std::string_view> service_options_of(Value& group) {
+  const AlgorithmInfo* algorithm = algorithm_of(group);
+  return algorithm == nullptr ? std::span<const std::string_view>() : algorithm->service_options;
 }
 
 // Appends to a list of the object, which it creates if need be.
@@ -107,6 +125,30 @@ class Embedder {
       names.children.push_back({Value::Kind::string, false, std::move(each)});
     std::erase_if(workload->children, [&](const Value& old) { return old.key == names.key; });
     workload->children.push_back(std::move(names));
+  }
+
+  // A replayed file gives its service times to the one group that serves jobs, unless that has its
+  // own. A logged time does not tell how several groups shared it.
+  void default_service(Value& groups) {
+    if (service_times_.empty()) return;
+    const auto serves_jobs = [](Value& group) { return !service_options_of(group).empty(); };
+    const bool is_shared = std::ranges::count_if(groups.children, serves_jobs) > 1;
+    for (Value& group : groups.children | std::views::filter(serves_jobs)) {
+      const std::span<const std::string_view> options = service_options_of(group);
+      Value& config = object_in(group, "config");
+      const auto is_given = [&](std::string_view key) { return config.find(key) != nullptr; };
+      if (std::ranges::any_of(options, is_given)) continue;
+      const std::string key(options.front());
+      if (is_shared) {
+        problems_.add(ErrorCode::missing_key, group.key_at,
+                      formatted("several groups serve the replayed requests, so {} needs {}: "
+                                "{{\"recorded\": {}}} in its config, or another distribution",
+                                in_quotes(group.key), in_quotes(key), in_quotes(replayed_name_)));
+      } else {
+        put_in_place(object_in(object_in(config, key), "recorded"),
+                     {.kind = Value::Kind::string, .text = replayed_name_});
+      }
+    }
   }
 
   // Without `workers` of its own, a file that is also replayed gives the service times of the
@@ -330,8 +372,7 @@ void embed_everywhere(Value& v, Embedder& embedder) {
 }
 
 void embed_yaml_files(Value& group, Embedder& embedder) {
-  const Value* name = member(&group, "algorithm");
-  const AlgorithmInfo* algorithm = name == nullptr ? nullptr : find_algorithm(name->text);
+  const AlgorithmInfo* algorithm = algorithm_of(group);
   if (algorithm == nullptr || algorithm->yaml_files.empty()) return;
   embedder.yaml_files(member(member(&group, "config"), algorithm->yaml_files));
   if (Value* variants = member(&group, "variants")) {
@@ -352,8 +393,10 @@ std::vector<Note> embed_recordings(Value& scenario, const std::string& file, Pro
   }
   embedder.graphml(member(&scenario, "network"));
   embedder.round_trips(member(&scenario, "network"));
+  Value* const groups = member(&scenario, "nodes");
+  if (groups != nullptr) embedder.default_service(*groups);
   embed_everywhere(scenario, embedder);
-  if (Value* groups = member(&scenario, "nodes")) {
+  if (groups != nullptr) {
     for (Value& group : groups->children) {
       embed_yaml_files(group, embedder);
       embedder.server_files(member(&group, "files"));

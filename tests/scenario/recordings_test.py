@@ -154,6 +154,18 @@ class Logs(RecordingCase):
         self.assertEqual(self.play(timed)[1], (250, 20, "/"))
         require_error(self.errors(timed, workers=1), "wrong_value", "workers", "$msec")
 
+    def test_a_number_without_a_name_needs_a_unit(self):
+        def line(fields):
+            return NGINX.format(1, 0, "/", 200, fields)
+
+        for fields in (" 18.4ms", " 18.400 ms", " 512 0.018400s"):
+            self.assertEqual(self.play(line(fields)), [(0, 18.4, "/")])
+        for number, unit in (("18.4", "ms"), ("18400", "us")):
+            require_error(self.errors(line(" " + number)), "wrong_value", number, "#service=:ms")
+            self.assertEqual(self.play(line(" " + number), requests=f"r.log#service=:{unit}"),
+                             [(0, 18.4, "/")])
+        require_error(self.errors(line(" 512 18400")), "wrong_value", "formats")
+
     def test_a_file_of_mostly_other_lines_is_refused(self):
         errors = self.errors(NGINX.format(1, 0, "/", 200, "") + "one\ntwo\n")
         require_error(errors, "syntax", "2 ", " 3 ", source="r.log", line=2, column=1)
@@ -180,6 +192,32 @@ class Logs(RecordingCase):
             self.assertEqual(self.resolved["nodes"]["e"]["config"]["service"], shared)
         self.play(text, workers=1)
         require_note(self.validated, "log_exceeds_workers")
+
+
+class ServiceTimes(RecordingCase):
+    def replayed(self, **groups):
+        self.write("r.csv", "at,service\n" + "".join(f"{i}s,{100 + i % 2 * 100}ms\n"
+                                                     for i in range(2000)))
+        nodes = {name: {"algorithm": "endpoint", **more} for name, more in groups.items()}
+        return self.write("s.json", json.dumps({
+            "nodes": nodes, "network": {"latency": "1us"},
+            "workload": {"arrivals": {"replay": "r.csv"}, "retry_after": None}}))
+
+    def mean(self, **group):
+        done = self.ballast("run", self.replayed(e=group), "--trace", "none", "--json")
+        return json.loads(done.stdout)["metrics"]["mean_ns"] / MS
+
+    def test_an_endpoint_without_its_own_takes_those_of_the_replay(self):
+        self.assertAlmostEqual(self.mean(), 150, delta=0.1)
+        self.assertAlmostEqual(self.mean(config={"service": "3ms"}), 3, delta=0.1)
+
+    def test_equal_times_do_not_distort_another_distribution(self):
+        self.assertAlmostEqual(self.mean(config={"service": {"exponential": "20ms"}}), 20, delta=1)
+
+    def test_several_groups_must_give_theirs(self):
+        scenario = self.replayed(front={"config": {"service": "1ms"}}, back={})
+        errors = json.loads(self.ballast("validate", scenario, "--json", code=65).stdout)
+        require_error(errors["files"][0]["errors"], "missing_key", '"back"', '"r.csv"')
 
 
 class Others(RecordingCase):

@@ -46,6 +46,7 @@ struct AlgorithmInfo {
   bool has_leading_role = false;  // The state has an enumeration `role`, of which one word leads.
   std::span<const std::string_view> metrics = {};                // see metric.h
   std::string_view yaml_files = {};                              // see AlgorithmConfig
+  std::span<const std::string_view> service_options = {};        // likewise
   std::string_view (*mutant)(const std::any& config) = nullptr;  // the one that the options name
   std::string_view file = {};  // This source file has registered it; see area.h.
 
