@@ -1,4 +1,4 @@
-// The library that is preloaded wherever the host is used. It does two things that a filter of
+// The library that is preloaded wherever the host is used. It does three things that a filter of
 // system calls cannot do, and needs no C library of its own.
 #include "sim/extensions/programs/host/bare_call.c"
 #include "sim/extensions/programs/host/control.h"
@@ -8,6 +8,16 @@ unsigned _ZNSt13random_device9_M_getvalEv(void) {
   unsigned word = 0;
   system_call(SYS_getrandom, (long)&word, sizeof word, 0);
   return word;
+}
+
+// A C library would hold back the lines that a server writes to a pipe, as to tee.
+__attribute__((constructor)) static void write_each_line(void) {
+  enum { line_buffered = 1 };
+  extern unsigned long getauxval(unsigned long type) __attribute__((weak));
+  extern int setvbuf(void* file, char* buffer, int mode, unsigned long size) __attribute__((weak));
+  extern void* stdout __attribute__((weak));
+  if (getauxval != 0 && getauxval(auxiliary_output_is_piped) == 1)
+    setvbuf(stdout, 0, line_buffered, 0);
 }
 
 // --- Scripts -------------------------------------------------------------------------------------

@@ -24,7 +24,8 @@ class Lines(ServerCase):
         printing = "time.sleep(1); print('PANIC')"
         for group in (server(printing, server=f"{BUFFERING_PYTHON} main.py"),
                       server(printing, server=f'sh -c "{BUFFERING_PYTHON} main.py | cat"'),
-                      shell("sleep 1", "{ echo PANIC; sleep 99; } | grep PANIC")):
+                      shell("sleep 1", "{ echo PANIC; sleep 99; } | grep PANIC"),
+                      shell("sleep 1", "{ echo PANIC; sleep 99; } | grep PANIC | tee copy")):
             self.play(alone(group | {"never_logs": {"panic": "PANIC"}}), 1)
 
     def test_colours_do_not_defeat_a_pattern(self):

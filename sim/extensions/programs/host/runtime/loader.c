@@ -129,6 +129,8 @@ static struct iovec push_texts(char** texts) {
   return (struct iovec){start, next_text - start};
 }
 
+static bool is_output_piped(void) { return simulator.is_server && kind_of(1) == &stream; }
+
 long load_program(const char* path, char** arguments, char** environment) {
   next_text = (char*)STACK_TOP - room_for_texts;
   next_word = FIRST_STACK_POINTER;
@@ -156,6 +158,7 @@ long load_program(const char* path, char** arguments, char** environment) {
                                {AT_SECURE, 0},
                                {AT_HWCAP, own_auxiliary_value(AT_HWCAP)},
                                {AT_HWCAP2, own_auxiliary_value(AT_HWCAP2)},
+                               {auxiliary_output_is_piped, is_output_piped()},
                                {AT_NULL, 0}};
   long count = 0;
   while (arguments[count] != NULL) ++count;
