@@ -35,7 +35,7 @@ constexpr Rule rules[] = {
      "a node sees 2 CPUs and 4 GiB, and is never throttled or killed for memory"},
     {approximated, "stop_signal stop_grace_period",
      "a stop sends SIGTERM, and has the grace period of its fault"},
-    {approximated, "tmpfs", "the folder is that of the image, and outlasts a restart"},
+    {ignored, "tmpfs", "the folder would be that of the image, and outlast a restart"},
     {ignored, "volumes_from", "nodes cannot share a disk"},
     {ignored, "extends .include",
      "other files are not read; `docker compose config` writes one with everything"},
