@@ -1,6 +1,7 @@
 #include "sim/extensions/programs/host/incarnation.h"
 
 #include <algorithm>
+#include <map>
 
 #include "sim/base/escape.h"
 #include "sim/base/random.h"
@@ -55,14 +56,32 @@ MachineSetup with_runner(MachineSetup setup) {
   return setup;
 }
 
+// As a mount does, a file of the scenario follows the image's links to its place, and a folder
+// hides those within it.
+void move_to_places(std::vector<InstalledFile>& files, const Launch& launch, const Image& image) {
+  std::map<std::string, std::string> folders;  // A value is the folder's place.
+  for (InstalledFile& file : files) {
+    const std::string path = std::move(file.path);
+    const std::size_t name = path.rfind('/', path.size() - 2) + 1;
+    const auto folder = folders.find(path.substr(0, name));
+    const bool is_within = folder != folders.end();
+    file.path = is_within ? folder->second + path.substr(name) : place_on_node(launch, path);
+    if (file.key.empty()) continue;
+    if (path.ends_with('/')) {
+      folders[path] = file.path;
+    } else if (!is_within) {
+      file.path = resolved_in(image.tree(), file.path);
+    }
+  }
+}
+
 // A folder that every node has is the image's, if that has one.
 MachineSetup on_image(MachineSetup setup, const Launch& launch) {
   const Image* image = Image::of(launch);
   if (image == nullptr) return setup;
   setup.files.insert(setup.files.begin(), {working_folder_of(launch) + '/', ""});
-  for (std::vector<InstalledFile>* files : {&setup.files, &setup.replaced_files}) {
-    for (InstalledFile& file : *files) file.path = place_on_node(launch, file.path);
-  }
+  move_to_places(setup.files, launch, *image);
+  move_to_places(setup.replaced_files, launch, *image);
   std::erase_if(setup.files, [&](const InstalledFile& file) {
     return file.key.empty() && file.path.ends_with('/') && image->find(file.path) != nullptr;
   });

@@ -169,26 +169,38 @@ class Unpacker {
   std::uint64_t bytes_of_files_ = 0;
 };
 
+// Returns nothing unless the entry has all its files. A cleaner of old files may have removed some.
+std::optional<Unpacked> whole_entry(const fs::path& entry) {
+  const FileText listing = read_bytes(entry / "files", result_file_bytes);
+  if (listing.status != FileStatus::complete) return {};
+  Unpacked found{entry / "root", tree_from(listing.text)};
+  std::error_code error;
+  const auto names_below_root =
+      std::distance(fs::recursive_directory_iterator(found.root, error), {});
+  if (error || names_below_root + 1 != std::ssize(found.tree)) return {};
+  return found;
+}
+
 }  // namespace
 
 Unpacked unpacked(const ImageStore& store, const StoredImage& image, const std::string& digest,
                   const std::vector<std::string>& layer_digests) try {
   const fs::path entry = cache_folder() / digest.substr(digest.find(':') + 1);
-  if (!fs::exists(entry / "files")) {
-    if (image.layers.size() != layer_digests.size())
-      throw ImageError{"is damaged: its configuration does not list its layers"};
-    fs::create_directories(entry.parent_path());
-    Unpacker unpacker(entry.parent_path());
-    for (std::size_t i = 0; i < image.layers.size(); ++i) {
-      if (unpacker.add_layer(store.open_layer(image.layers[i])) != layer_digests[i])
-        throw ImageError{formatted("is damaged: its layer {} does not have its digest", i + 1)};
-    }
-    unpacker.finish(entry);
+  if (fs::exists(entry)) {
+    if (std::optional<Unpacked> found = whole_entry(entry)) return std::move(*found);
+    fs::remove_all(entry);
   }
-  const FileText listing = read_bytes(entry / "files", result_file_bytes);
-  if (listing.status != FileStatus::complete)
-    throw ImageError{formatted("cannot be read from {}: {}", entry.string(), listing.why)};
-  return {entry / "root", tree_from(listing.text)};
+  if (image.layers.size() != layer_digests.size())
+    throw ImageError{"is damaged: its configuration does not list its layers"};
+  fs::create_directories(entry.parent_path());
+  Unpacker unpacker(entry.parent_path());
+  for (std::size_t i = 0; i < image.layers.size(); ++i) {
+    if (unpacker.add_layer(store.open_layer(image.layers[i])) != layer_digests[i])
+      throw ImageError{formatted("is damaged: its layer {} does not have its digest", i + 1)};
+  }
+  unpacker.finish(entry);
+  if (std::optional<Unpacked> found = whole_entry(entry)) return std::move(*found);
+  throw ImageError{"cannot be read from " + entry.string()};
 } catch (const fs::filesystem_error& error) {
   throw ImageError{formatted("cannot be unpacked into {}: {}; XDG_CACHE_HOME moves that folder",
                              cache_folder().string(), error.code().message())};

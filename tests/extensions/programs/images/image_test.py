@@ -85,6 +85,25 @@ def test_a_copied_folder_keeps_its_links_and_belongs_to_the_user(folder):
     assert log() == ["root:x:0:", "db:x:71:", "staff:x:50:", "70"]
 
 
+def test_a_copy_follows_the_links_of_the_image_to_its_place_and_hides_those_within():
+    image({"etc/used": link("offered"), "etc/offered": "old\n", "app/conf": link("/etc/group"),
+           "app/lib": link("/usr/lib")})
+    os.makedirs("src/lib")
+    for name in ("new", "src/conf", "src/lib/own"):
+        pathlib.Path(name).write_text(name + "\n")
+    play({"app": script("cat /etc/offered /app/conf /app/lib/*; stat -c %s /etc/group",
+                        real_files={"/etc/used": "new", "/app": "src"})})
+    assert log() == ["new", "src/conf", "src/lib/own", "31"]
+
+
+def test_a_cache_that_has_lost_a_file_is_filled_again(cache):
+    image({"greeting": "hello\n"})
+    play({"app": script("cat /greeting")})
+    next(cache.glob("*/root/greeting")).unlink()
+    play({"app": script("cat /greeting")})
+    assert log() == ["hello"]
+
+
 def test_a_plain_folder_is_shared_and_never_changed(folder, cache):
     os.mkdir("root")
     for each in (BASE, layer({"data": "old\n"})):
