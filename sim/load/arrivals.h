@@ -89,6 +89,7 @@ constexpr auto enumerators(LoggedKey) {
 
 struct Replay {
   SharedList<ReplayedRequest> requests;
+  bool spreads_equal_times = true;
   // The next four options matter only while a file is read; see embed_recordings().
   LoggedKey key = LoggedKey::path;
   std::optional<std::uint32_t> workers = {};
@@ -106,6 +107,9 @@ struct Replay {
       field("requests", &Replay::requests,
             "The requests, in time order, or the name of their file.")
           .needed(),
+      field("spreads_equal_times", &Replay::spreads_equal_times,
+            "Whether requests with equal service times share out their ranks. Otherwise all take "
+            "the lowest, as in results of 0.4, and another distribution comes out too fast."),
       field("key", &Replay::key,
             "The key that is taken from an access log: the path, the path with its query, "
             "the client's address, or nothing.")

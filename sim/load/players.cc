@@ -9,11 +9,11 @@ namespace {
 // A server treats a job's `work` as a quantile of its service times, scaled to 2^64. Returns the
 // quantile in the middle of the range that yields `service`. For example, the second of four
 // recorded times has the range from 1/4 to 2/4, and gets 3/8. Equal times, of which a log
-// in whole milliseconds has many, spread over all their ranks by the request's `index`.
-std::uint64_t quantile_of(Duration service, std::size_t index,
+// in whole milliseconds has many, spread over all their ranks by the random `word`.
+std::uint64_t quantile_of(Duration service, std::uint64_t word,
                           const SharedList<Duration>& ascending) {
   const auto [first, end] = std::equal_range(ascending.begin(), ascending.end(), service);
-  const Duration* place = first + scale(draw(0, index), static_cast<std::uint64_t>(end - first));
+  const Duration* place = first + scale(word, static_cast<std::uint64_t>(end - first));
   const auto twice_rank = static_cast<std::uint64_t>(place - ascending.begin()) * 2 + 1;
   return static_cast<std::uint64_t>((static_cast<Wide>(twice_rank) << 63) / ascending.size());
 }
@@ -58,10 +58,12 @@ Command RecordingPlayer::take(const Workload& workload, const Command& drawn) {
   if (workload.jobs.recorded_count() > 0) {
     command.work = next_index_;  // JobSource::ask() looks the request up by this index.
   } else {
-    const ReplayedRequest& recorded = std::get<Replay>(workload.arrivals).requests[next_index_];
+    const Replay& replay = std::get<Replay>(workload.arrivals);
+    const ReplayedRequest& recorded = replay.requests[next_index_];
     command.key = recorded.key.value_or(command.key);
+    const std::uint64_t word = replay.spreads_equal_times ? draw(0, next_index_) : 0;
     if (recorded.service)
-      command.work = quantile_of(*recorded.service, next_index_, sorted_service_times_);
+      command.work = quantile_of(*recorded.service, word, sorted_service_times_);
   }
   next_index_ += workload.clients;
   return command;

@@ -142,8 +142,9 @@ class Embedder {
       if (is_shared) {
         problems_.add(ErrorCode::missing_key, group.key_at,
                       formatted("several groups serve the replayed requests, so {} needs {}: "
-                                "{{\"recorded\": {}}} in its config, or another distribution",
-                                in_quotes(group.key), in_quotes(key), in_quotes(replayed_name_)));
+                                "{} in its config, or another distribution",
+                                in_quotes(group.key), in_quotes(key),
+                                R"({"recorded": )" + in_quotes(replayed_name_) + '}'));
       } else {
         put_in_place(object_in(object_in(config, key), "recorded"),
                      {.kind = Value::Kind::string, .text = replayed_name_});
@@ -156,7 +157,7 @@ class Embedder {
   void recorded(Value& body) {
     Value* name = file_name_in(&body, "values");
     if (name == nullptr) return;
-    Replay options{{}, LoggedKey::none};
+    Replay options{.requests = {}, .key = LoggedKey::none};
     Reader reader(problems_, "recorded");
     ObjectReader(body, reader).may_have("workers", options.workers, {1, Limits{}.max});
     const bool is_known =

@@ -33,8 +33,23 @@ void join_all_zones(Value& scenario, StoredFile&) {
   }
 }
 
+// Equal service times of a recording all had the lowest of their ranks.
+void write_out_ranks(Value& scenario, StoredFile&) {
+  for (Value* replay : all_at(scenario, "workload.arrivals.replay")) {
+    if (replay->is(Value::Kind::array)) {
+      Value requests = std::exchange(*replay, json("{}"));
+      replay->key = requests.key;
+      put(*replay, "requests", std::move(requests));
+    }
+    if (replay->is(Value::Kind::object))
+      put_if_absent(*replay, "spreads_equal_times", json("false"));
+  }
+}
+
 }  // namespace
 
-std::vector<Migration> migrations_to_small_runs() { return {{Part::scenario, join_all_zones}}; }
+std::vector<Migration> migrations_to_small_runs() {
+  return {{Part::scenario, join_all_zones}, {Part::scenario, write_out_ranks}};
+}
 
 }  // namespace ballast::stored

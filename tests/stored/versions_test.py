@@ -228,6 +228,15 @@ def test_stored_clients_begin_at_once_and_get_no_final_reads(folder):
     assert (workload["start"], workload["final_reads"]) == ("0s", None)
 
 
+@pytest.mark.parametrize("replay", [[{"at": "1s"}], {"requests": [{"at": "1s"}]}])
+def test_a_stored_recording_keeps_the_ranks_of_its_equal_times(replay, folder):
+    workload = {"arrivals": {"replay": replay}}
+    ballast("run", resolved_with({"workload": workload}, "models/run_raft", folder), "--out", "out",
+            code=(0, 2))
+    workload = json.loads((folder / "out/scenario.resolved.json").read_text())["workload"]
+    assert workload["arrivals"]["replay"]["spreads_equal_times"] is False
+
+
 @pytest.mark.needs("host")
 def test_a_stored_entry_for_a_whole_command_still_covers_its_errors(folder, allow_programs):
     files = {"t/serial_driver_a": ["#!/bin/sh", "mkdir once || exit 0", "echo oops", "exit 1"]}

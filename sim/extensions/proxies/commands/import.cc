@@ -109,8 +109,9 @@ std::vector<Note> answer_from_log(const Arguments& arguments, const Imported& dr
   RecordingLines lines(arguments.text("--log"), later, notes);
   if (!lines.next()) return {};
   const auto [servers, formats] = answers.logged.value_or(draft.logged);
-  const auto [all, keys, posts, names_servers] =
-      read_requests(lines, {{}, LoggedKey::none, {}, servers, formats}, "at");
+  const auto [all, keys, posts, names_servers] = read_requests(
+      lines, {.requests = {}, .key = LoggedKey::none, .servers = servers, .formats = formats},
+      "at");
   if (needs_servers && !names_servers && draft.active_servers > 1) {
     answers.servers_in_log = draft.active_servers;
     chosen.push_back({"assumed_shared_queue",
