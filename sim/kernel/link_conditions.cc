@@ -164,7 +164,7 @@ LinkFaultId Network::add(LinkFault fault) {
   cuts_ += !fault.condition;
   clogs_ += fault.is_clog();
   tally(fault, 1);
-  return faults_.emplace_hint(faults_.end(), LinkFaultId(fault.id), std::move(fault))->first;
+  return faults_.emplace_back(std::move(fault)).id;
 }
 
 void Network::tally(const LinkFault& fault, std::int64_t change) {
@@ -180,9 +180,10 @@ void Network::tally(const LinkFault& fault, std::int64_t change) {
 }
 
 LinkFault Network::lift(LinkFaultId id, const LinkSet& rest) {
-  const auto found = faults_.find(id);
-  SIM_ASSERT(found != faults_.end(), "a fault is lifted once, after it was imposed");
-  LinkFault& fault = found->second;
+  const auto found = std::ranges::lower_bound(faults_, id, {}, &LinkFault::id);
+  SIM_ASSERT(found != faults_.end() && found->id == id,
+             "a fault is lifted once, after it was imposed");
+  LinkFault& fault = *found;
   tally(fault, -1);
   LinkFault before{id, std::exchange(fault.links, rest), fault.condition};
   ++version_;
@@ -255,9 +256,13 @@ void Network::impair(NodeId from, NodeId to, std::uint64_t number, Time now, std
   std::vector<Time> late;
   Time dequeued = now;
   const auto pass = [&](Transit& transit) {
-    for (auto& [id, fault] : faults_) {
-      if (fault.condition && condition_acts_on(fault.links, transit.from, transit.to))
-        transit.pass(fault, seed_);
+    // Successive faults often have the same links.
+    std::uint64_t links = LinkSet().digest();
+    bool acts_here = false;
+    for (LinkFault& fault : faults_) {
+      if (std::exchange(links, fault.links.digest()) != fault.links.digest())
+        acts_here = condition_acts_on(fault.links, transit.from, transit.to);
+      if (acts_here && fault.condition) transit.pass(fault, seed_);
     }
     dequeued = std::max(saturating_add(dequeued, transit.sending), now + transit.wait);
   };

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -130,7 +131,7 @@ class Network {
   // Ends a fault, except on the links `rest`. Returns its former links and its condition.
   LinkFault lift(LinkFaultId id, const LinkSet& rest = {});
   // Those in force, oldest first.
-  auto faults() const { return std::views::values(faults_); }
+  const std::deque<LinkFault>& faults() const { return faults_; }
 
   // Whether any link on the route is cut, or clogged.
   bool is_cut(NodeId from, NodeId to) const { return cuts_ > 0 && route_has(&Harm::cut, from, to); }
@@ -276,7 +277,7 @@ class Network {
   std::uint32_t nodes_ = 0;  // with the routers
   LinkProfiles profiles_;
   LinkTable<Link> links_;
-  std::map<LinkFaultId, LinkFault> faults_;
+  std::deque<LinkFault> faults_;
   std::vector<FaultTally> tallies_;
   std::size_t cuts_ = 0;                 // among them
   std::size_t clogs_ = 0;                // likewise
