@@ -93,10 +93,16 @@ class SlowRequestMeter final : public Explainer, public RunListener {
     std::uint32_t first_copy = none;
     std::uint32_t last_copy = none;
   };
+  struct Part {
+    TimeSpent spent = TimeSpent::waiting;
+    NodeId node;
+    BALLAST_DESCRIBE(Part, spent, node);
+    bool operator==(const Part&) const = default;
+  };
   // The sums of the requests whose latencies fall into one bucket of a Histogram.
   struct Bucket {
     std::uint64_t count = 0;
-    std::map<std::pair<TimeSpent, NodeId>, Wide> nanoseconds;
+    HashMap<Part, Wide> nanoseconds;
   };
   class Walk;
 
@@ -422,7 +428,7 @@ void SlowRequestMeter::see_arrival(const Occurrence& seen, const World& world) {
 
 SlowRequests SlowRequestMeter::finish(const Scenario& scenario) const {
   SlowRequests slowest;
-  std::map<std::pair<TimeSpent, NodeId>, Wide> sums;
+  HashMap<Part, Wide> sums;
   for (auto at = buckets_.rbegin();
        at != buckets_.rend() && slowest.count * 100 < latencies_.count(); ++at) {
     slowest.count += at->second.count;

@@ -187,12 +187,31 @@ OccurrenceMask RunObserver::wants() const {
     checks_.settled(group, first, end);
 }
 
+// This is inlined because every message of a recorded run passes through it.
+[[gnu::always_inline]] inline void RunObserver::see_arrival(const Occurrence& seen,
+                                                            const World& world) {
+  if (leaders().has_unaware_followers())
+    injector_.leaders().received(seen.node, seen.peer, seen.cause, seen.at);
+  if (names_receivers_ && seen.payload.type == Pools::request_type) {
+    const RequestId& request = payload_as<Request>(world.pools(), seen.payload)->id;
+    if (seen.peer == request.client) history_.note_arrival(request, seen.node);
+  }
+  if (history_.keeps_operations() && seen.payload.type == Pools::answer_type &&
+      group_of_[seen.node.value] != client_group_) {
+    const auto& [request, response, header] = world.pools().answers()[seen.payload.slot];
+    if (response.outcome == Outcome::ok)
+      history_.note_relayed_answer(request, response.value, seen.peer, seen.node);
+  }
+}
+
 void RunObserver::see(const Occurrence& seen, const World& world) {
   if ((recorded_occurrences_ & mask_of(seen.what)) != 0) recorder_->see(seen, world);
   if (seen.what == OccurrenceKind::handled || seen.what == OccurrenceKind::impending) return;
   for (RunListener* each : listeners_[static_cast<std::size_t>(seen.what)]) each->see(seen, world);
   if (seen.what == OccurrenceKind::stated) {
     hear(seen, world);
+  } else if (seen.what == OccurrenceKind::received) {
+    see_arrival(seen, world);
   } else if ((trigger_only_occurrences & mask_of(seen.what)) == 0 &&
              (seen.what != OccurrenceKind::sent || !checks_.message_watchers().empty())) {
     see_non_fact(seen, world);
@@ -205,19 +224,7 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   if ((connectivity_occurrences & mask_of(seen.what)) != 0 || is_rerouting(seen))
     ++connectivity_changes_;
   if ((fault_occurrences & mask_of(seen.what)) != 0) leader_feed_.invalidate_reachability();
-  if (seen.what == OccurrenceKind::received) {
-    injector_.leaders().received(seen.node, seen.peer, seen.cause, seen.at);
-    if (names_receivers_ && seen.payload.type == Pools::request_type) {
-      const RequestId& request = payload_as<Request>(world.pools(), seen.payload)->id;
-      if (seen.peer == request.client) history_.note_arrival(request, seen.node);
-    }
-    if (history_.keeps_operations() && seen.payload.type == Pools::answer_type &&
-        group_of_[seen.node.value] != client_group_) {
-      const auto& [request, response, header] = world.pools().answers()[seen.payload.slot];
-      if (response.outcome == Outcome::ok)
-        history_.note_relayed_answer(request, response.value, seen.peer, seen.node);
-    }
-  } else if (seen.what == OccurrenceKind::crashed) {
+  if (seen.what == OccurrenceKind::crashed) {
     crashed(seen);
   } else if (seen.what == OccurrenceKind::booted) {
     injector_.booted(seen.node, seen.at);

@@ -94,6 +94,7 @@ class RunObserver final : public Observer {
   };
 
   void hear(const Occurrence& seen, const World& world);
+  void see_arrival(const Occurrence& seen, const World& world);
   void see_non_fact(const Occurrence& seen, const World& world);
   void queue_for_verification(NodeId node, std::size_t group);
   void verify_changed_nodes(const World& world);
