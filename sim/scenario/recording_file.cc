@@ -33,6 +33,10 @@ constexpr std::string_view log_format_advice =
     "; in nginx's log_format, append $request_time $upstream_response_time $upstream_addr $msec to "
     "the combined format";
 
+constexpr std::string_view formats_advice =
+    "describe the line with nginx's variables, and with $_ for what does not count, as in "
+    R"({"requests": FILE, "formats": ["$remote_addr - $_ [$time_local] \"$request\" $status $_"]})";
+
 // Numbers texts in the order of their first appearance.
 class TextNumbers {
  public:
@@ -212,8 +216,8 @@ class RequestReader {
       const bool may_begin_table = good == 0 && bad < max_lines_before_table;
       if (may_begin_table && read_table(needed)) return;
       if (const std::optional<LoggedRequest> each = parser_->read(file_.line(), unit)) {
-        if (!each->lacks_unit.empty() && !each->is_own_answer) return refuse_unit(*each);
         if (each->has_unknown_times) return refuse_unknown_times();
+        if (!each->lacks_unit.empty() && !each->is_own_answer) return refuse_unit(*each);
         add_logged(*each);
       } else {
         if (bad++ == 0) first_bad = file_.at();
@@ -269,15 +273,17 @@ class RequestReader {
   void refuse_unit(const LoggedRequest& each) {
     file_.problems().add(
         ErrorCode::wrong_value, file_.at(),
-        formatted("{} has no unit, and the log is in no format that gives one; {}",
-                  in_quotes(each.lacks_unit), file_.advice_to_name("service=:ms")));
+        formatted("{} has no unit, and the log is in no format that gives one; {}{}",
+                  in_quotes(each.lacks_unit), file_.advice_to_name("service=:ms"),
+                  parse_measured(each.lacks_unit, "s")
+                      ? ". If it is no time, " + std::string(formats_advice)
+                      : ""));
   }
 
   void refuse_unknown_times() {
     file_.problems().add(
         ErrorCode::wrong_value, file_.at(),
-        "the line has several numbers without names; repeat nginx's log_format in the replay, "
-        R"(as in {"requests": FILE, "formats": ["$remote_addr ... $request_time ..."]})");
+        "the numbers without names fit no known format; " + std::string(formats_advice));
   }
 
   void account_for_service_times(std::string_view needed) {

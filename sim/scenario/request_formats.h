@@ -32,7 +32,8 @@ struct RequestFormat {
 // The first format that fits counts.
 std::span<const RequestFormat> request_formats();
 
-// Whether a proxy logs this status because its server has not answered, or its client has left.
+// Whether the time beside this status of a proxy is not that of an answer: its server has given
+// none, its client has left, or the request has become a tunnel, such as a WebSocket.
 bool is_status_without_answer(std::string_view status);
 
 }  // namespace ballast

@@ -2,6 +2,7 @@
 import heapq
 import json
 import random
+import re
 
 import pytest
 
@@ -164,7 +165,31 @@ class Logs(RecordingCase):
             require_error(self.errors(line(" " + number)), "wrong_value", number, "#service=:ms")
             self.assertEqual(self.play(line(" " + number), requests=f"r.log#service=:{unit}"),
                              [(0, 18.4, "/")])
-        require_error(self.errors(line(" 512 18400")), "wrong_value", "formats")
+        for fields in " 512 18400", " 0.020 5.000", ' "2.50"':
+            error, = self.errors(line(fields))
+            formats = json.loads(re.search(r'"formats": (\[.*\])', error["message"])[1])
+            self.assertEqual(self.play(line(fields), formats=formats), [(0, None, "/")])
+
+    def test_a_label_or_the_user_says_what_a_number_is(self):
+        def service(fields, **options):
+            return self.play(NGINX.format(1, 0, "/", 200, fields), **options)[0][1]
+
+        self.assertEqual(service(" request_time: 0.200 upstream_connect_time: 0.001"), 200)
+        self.assertEqual(service(" upstream_response_time 0.020 request_time 5.000"), 20)
+        self.assertEqual(service(" rt=18.4", requests="r.log#service=:ms"), 18.4)
+        require_error(self.errors(NGINX.format(1, 0, "/", 200, " rt=18")), "wrong_value", '"rt"')
+
+    def test_the_stamps_of_apache_and_envoy_are_those_of_the_start(self):
+        apache = NGINX.format(1, 0, "/", 200, " 1000") + NGINX.format(1, 5, "/", 200, " 9000000")
+        envoy = "".join(json.dumps({"timestamp": EPOCH + at, "response_flags": "-",
+                                    "duration": took}) + "\n" for at, took in ((0, 1), (5, 9000)))
+        for text, name in (apache, "r.log#service=:us"), (envoy, "r.log"):
+            self.assertEqual([row[:2] for row in self.play(text, requests=name)],
+                             [(0, 1), (5000, 9000)])
+
+    def test_the_life_of_a_tunnel_is_no_service_time(self):
+        text = NGINX.format(1, 0, "/", 101, " 9.000 9.000") + NGINX.format(1, 1, "/", 200, " 0.020")
+        self.assertEqual([row[1] for row in self.play(text)], [None, 20])
 
     def test_a_file_of_mostly_other_lines_is_refused(self):
         errors = self.errors(NGINX.format(1, 0, "/", 200, "") + "one\ntwo\n")
@@ -217,7 +242,8 @@ class ServiceTimes(RecordingCase):
     def test_several_groups_must_give_theirs(self):
         scenario = self.replayed(front={"config": {"service": "1ms"}}, back={})
         errors = json.loads(self.ballast("validate", scenario, "--json", code=65).stdout)
-        require_error(errors["files"][0]["errors"], "missing_key", '"back"', '"r.csv"')
+        require_error(errors["files"][0]["errors"], "missing_key", '"back"',
+                      ': {"recorded": "r.csv"} ')
 
 
 class Others(RecordingCase):

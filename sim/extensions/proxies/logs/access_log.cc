@@ -22,8 +22,9 @@ bool describes_request(const Value& object) {
 // said.
 void read_members(const Value& object, LineFields& fields, bool is_nested = false) {
   const auto has = [&](std::string_view key) { return object.find(key) != nullptr; };
-  const bool is_of_envoy = has("start_time") && (has("upstream_host") || has("response_flags") ||
-                                                 has("upstream_service_time"));
+  const bool is_of_envoy =
+      has("response_flags") ||
+      (has("start_time") && (has("upstream_host") || has("upstream_service_time")));
   const LineFields outer = fields;
   const bool has_own_names = !is_nested || describes_request(object);
   for (const Value& member : object.children) {

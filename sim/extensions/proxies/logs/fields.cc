@@ -49,17 +49,29 @@ std::string_view target_of(std::string_view request) {
   return target.substr(std::min(target.find('/', scheme + 3), target.size()));
 }
 
+bool is_label(std::string_view word) {
+  return word.ends_with("_time") || (word.size() > 1 && word.ends_with(':')) ||
+         field_named(word).role == total || field_named(word).role == upstream;
+}
+
 struct NginxField {
   std::string_view name;
   std::string_view value;
 };
 
-// Takes VALUE or NAME=VALUE, with or without quotes. Of the list that several tries leave, such as
-// "0.001, 0.020", only the last counts. A unit may follow its number after a blank.
+// Takes VALUE, NAME=VALUE or a label and its VALUE, with or without quotes. Of the list that
+// several tries leave, such as "0.001, 0.020", only the last counts. A unit may follow its number
+// after a blank.
 NginxField take_field(std::string_view& rest) {
   NginxField field;
   const std::size_t mark = rest.find_first_of("=\" ");
-  if (mark != std::string_view::npos && rest[mark] == '=') field.name = take_until(rest, '=');
+  if (mark != std::string_view::npos && rest[mark] == '=') {
+    field.name = take_until(rest, '=');
+  } else if (mark != std::string_view::npos && rest[mark] == ' ' &&
+             is_label(rest.substr(0, mark))) {
+    field.name = take_until(rest, ' ');
+    if (field.name.ends_with(':')) field.name.remove_suffix(1);
+  }
   if (rest.starts_with('"')) {
     rest.remove_prefix(1);
     field.value = take_until(rest, '"');
@@ -85,13 +97,22 @@ Field field_named(std::string_view name, bool is_of_envoy) {
   std::ranges::replace(word, '-', '_');
   for (const auto& [field, list] : names) {
     if (const std::size_t at = list.find(word); at != list.npos)
-      return {field.role, field.unit, list.substr(at + 1, name.size())};
+      return {is_of_envoy && field.role == end ? start : field.role, field.unit,
+              list.substr(at + 1, name.size())};
   }
   // A duration may have its unit in its name, as in latency_us.
   const std::size_t bar = name.rfind('_');
   const std::string_view unit = bar == name.npos ? "" : unit_named(name.substr(bar + 1));
   const Role role = unit.empty() ? none : field_named(name.substr(0, bar)).role;
   return role == total || role == upstream ? Field{role, unit} : Field{};
+}
+
+// The user's word comes first. nginx writes its seconds with decimals, so a whole number under one
+// of its names comes from another program.
+std::string_view LineFields::unit_of(Field field, std::string_view text) const {
+  if (!unit_.empty() && (field.role == total || field.role == upstream)) return unit_;
+  const bool is_whole = text != "0" && text.find_first_not_of("0123456789") == text.npos;
+  return is_whole && field.unit == "s" && !field.name.empty() ? "" : field.unit;
 }
 
 bool LineFields::set(Field field, std::string_view text) {
@@ -106,7 +127,7 @@ bool LineFields::set(Field field, std::string_view text) {
     if (before.ends_with(',') || before.ends_with(" :")) text.remove_prefix(blank + 1);
   }
   Entry entry{.text = text.empty() || text == "-1" ? "-" : text, .name = field.name};
-  Entry& old = entries_[static_cast<std::size_t>(role)];
+  Entry& old = at(role);
   if (role == start || role == end) {
     const std::optional<TimeStamp> stamp = parse_date(text);
     // nginx's local time has no Z, unlike the stamp of Envoy that stands at the same place.
@@ -118,8 +139,9 @@ bool LineFields::set(Field field, std::string_view text) {
   } else if (role == status && entry.text != "-") {
     if (text.find_first_not_of("0123456789") != text.npos) return false;
   } else if (role >= total && role < status && entry.text != "-") {
-    entry.time = parse_measured(text, field.unit.empty() ? unit_ : field.unit);
-    entry.lacks_unit = !entry.time && field.unit.empty() && parse_measured(text, "ns");
+    const std::string_view unit = unit_of(field, text);
+    entry.time = parse_measured(text, unit);
+    entry.lacks_unit = !entry.time && unit.empty() && parse_measured(text, "ns");
     if (!entry.lacks_unit && (!entry.time || entry.time > longest)) return false;
     if (entry.lacks_unit && old.time) return true;
     if (role == total && old.time && old.time < entry.time) return true;  // %Tt includes idle time
@@ -150,13 +172,16 @@ bool LineFields::set_further_fields(std::string_view rest) {
       (is_of_nginx || parse_measured(value) ? times : numbers).push_back(value);
     }
   }
-  if (times.empty() && !has(total) && !has(upstream)) {
+  if (times.empty() && !has(total) && !has(upstream) && !numbers.empty()) {
     has_unknown_times_ = numbers.size() > 1;
-    if (numbers.size() == 1) set({.role = total, .name = numbers.front()}, numbers.front());
+    set({.role = total, .name = numbers.front()}, numbers.front());
+    // A whole number is Apache's %D, whose date is that of the request's start.
+    if (!numbers.front().contains('.')) std::swap(at(start), at(end));
   }
-  has_unknown_times_ = has_unknown_times_ || times.size() > 2;
-  for (const std::string_view each : times)
-    set({has(total) ? upstream : total, unit_.empty() ? "s" : unit_}, each);
+  for (const std::string_view each : times) set({has(total) ? upstream : total, "s"}, each);
+  // nginx rounds each of its times on its own.
+  has_unknown_times_ |= times.size() > 2 || (times.size() == 2 && at(total).time &&
+                                             at(upstream).time > *at(total).time + 10_ms);
   return true;
 }
 

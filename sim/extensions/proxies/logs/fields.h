@@ -38,12 +38,12 @@ struct Field {
 };
 
 // Takes a variable of nginx or Envoy in lower case, an alias of HAProxy with its %, or a usual key
-// of JSON. Only in a log of Envoy does "duration" have a unit.
+// of JSON. Only in a log of Envoy does "duration" have a unit, and is every stamp a start.
 Field field_named(std::string_view name, bool is_of_envoy = false);
 
 class LineFields {
  public:
-  // `unit` is that of the durations whose fields have none. It may be empty.
+  // `unit` is the one that the user gives to the response times. It may be empty.
   explicit LineFields(std::string_view unit) : unit_(unit) {}
 
   // Returns false if the text cannot be such a value. "-" stands for no value. Of the list that
@@ -62,8 +62,10 @@ class LineFields {
     bool lacks_unit = false;
     bool has_fraction = false;
   };
+  Entry& at(Role role) { return entries_[static_cast<std::size_t>(role)]; }
   const Entry& at(Role role) const { return entries_[static_cast<std::size_t>(role)]; }
   std::string_view text(Role role) const { return at(role).text; }
+  std::string_view unit_of(Field field, std::string_view text) const;
   bool set_further_fields(std::string_view rest);
   void add_times(LoggedRequest& out) const;
 
