@@ -37,22 +37,36 @@ std::optional<Duration> round_trip_in(Table& table, const Column& column) {
   return time > longest_delay ? std::nullopt : time;
 }
 
-// Returns the unit that a title or the first heading names. "US" is also a country and "(s)" a
-// plural, so these two count only at the end, and only as in "RTT (US)", "avg_us" or "ping in s".
-std::string_view unit_in_words(const std::string& text) {
+// Returns the unit that a title or the first heading names. A unit stands after "in" or a word for
+// time, or alone between punctuation, and so not in "second run" or "for 60 seconds". "US" is also
+// a country and "(s)" a plural, so these two need a word for time, as in "RTT (US)".
+std::string_view unit_in_words(std::string_view text) {
   constexpr std::string_view words_for_time[] = {"rtt",  "latency", "ping", "trip", "trips",
                                                  "time", "delay",   "avg",  "mean"};
-  const std::string plain = plain_heading(text);
   bool is_of_time = false;
-  for (std::string_view rest = plain; !rest.empty();) {
-    const std::string_view word = take_until(rest, '_');
-    const bool is_clear = word == "us"
-                              ? text.contains("us") || (is_of_time && !text.contains(" US"))
-                          : word == "s" ? is_of_time
-                                        : true;
-    const bool may_stand_here = rest.empty() || (word != "us" && word != "s");
-    if (is_clear && may_stand_here && !unit_named(word).empty()) return unit_named(word);
-    is_of_time |= std::ranges::contains(words_for_time, word);
+  for (const auto phrase : text | std::views::chunk_by([](char a, char b) {
+                             constexpr std::string_view punctuation = ",;:.\t\"#()[]";
+                             return !punctuation.contains(a) && !punctuation.contains(b);
+                           })) {
+    std::string words(std::from_range, phrase);
+    std::ranges::replace_if(words, [](char c) { return c == '_' || c == '/'; }, ' ');
+    std::string_view rest = words;
+    rest.remove_prefix(std::min(rest.find_first_not_of(' '), rest.size()));
+    rest = rest.substr(0, rest.find_last_not_of(' ') + 1);
+    const bool is_alone = !rest.contains(' ');
+    for (std::string before; !rest.empty();) {
+      const std::string_view word = take_until(rest, ' ');
+      const std::string_view unit = unit_named(lower(word));
+      const bool is_announced = before == "in" || std::ranges::contains(words_for_time, before);
+      const bool is_unit = word == "US"   ? is_alone && is_of_time
+                           : word == "s"  ? is_announced || (is_alone && is_of_time)
+                           : unit == "s"  ? (is_announced && word != "second") || is_alone
+                           : word == "us" ? is_announced || is_alone
+                                          : !parse_measured(before, "s");
+      if (is_unit && !unit.empty()) return unit;
+      before = lower(word);
+      is_of_time |= std::ranges::contains(words_for_time, before);
+    }
   }
   return {};
 }
@@ -163,7 +177,7 @@ RoundTrips read_either_form(RecordingLines& file, RecordingLines& ahead) {
       if (table.is_json()) return {};
       if (!has_next_line || !has_only_names(ahead)) return read_matrix(file, table, unit_of_title);
     }
-    if (unit_of_title.empty()) unit_of_title = unit_in_words(std::string(file.line()));
+    if (unit_of_title.empty()) unit_of_title = unit_in_words(file.line());
   }
   return {};
 }

@@ -273,7 +273,11 @@ def delay_between_zones(folder, text, code=(0, 2)):
 @pytest.mark.parametrize("beginning, number", [
     ("avg_us", 62_000), ("from/to (µs)", 62_000), ("RTT (US)", 62_000), ("seconds", 0.062),
     ("Round trips in microseconds\nfrom", 62_000), ("Latency in the US\nregion(s)", 62),
-    ("US", 62)])
+    ("US", 62), ("RTT (usecs)", 62_000), *((title + "\nfrom", number) for title, number in [
+        ("Round trips, second run", 62), ("Average of 60 seconds of ping", 62),
+        ("Mean RTT with one ping every 5 s", 62), ("Ping for 60 seconds (ms)", 62),
+        ("Round trips in us-east-1", 62), ("RTT (us) between racks", 62_000),
+        ("Round trips in us, measured 2025-01-31", 62_000), ("Latency (s) of regions", 0.062)])])
 def test_a_matrix_has_the_unit_that_it_names(beginning, number, folder):
     assert delay_between_zones(folder, f"{beginning},east,west\neast,,{number}\n") == "31ms"
 
@@ -330,6 +334,12 @@ def fitted(folder, text, code=(0, 2)):
 def test_the_headings_of_fit_give_units(text, folder):
     clean = fitted(folder, "load,p95,failed\n100/s,18.4ms,0.5%\n").stdout
     assert json.loads(fitted(folder, text).stdout)["points"] == json.loads(clean)["points"]
+
+
+@pytest.mark.parametrize("text", ["clients,throughput (kops/s)\n1,1\n",
+                                  "load (1000/s),p95\n0.5,2ms\n"])
+def test_fit_refuses_a_multiple_of_a_unit(text, folder):
+    assert len(json.loads(fitted(folder, text, 65).stdout)["errors"]) == 1
 
 
 @pytest.mark.parametrize("seed", range(8))

@@ -28,8 +28,12 @@ NamedHeading split_off_unit(const std::string& heading) {
   if (mark == text.npos) return {lower(heading)};
   std::string unit = text.substr(mark + 1);
   if (unit.contains('/')) {
-    unit.erase(0, unit.find('/'));
-    if (unit_named(unit.substr(1)) == "s") unit = "/s";
+    // Any other word may be a multiple, as in kops/s. It stays, so that no cell can be read.
+    constexpr std::string_view counts[] = {
+        "", "1", "r", "req", "reqs", "request", "requests", "op", "ops", "operations", "queries"};
+    const bool is_count = std::ranges::contains(counts, unit.substr(0, unit.find('/')));
+    unit = is_count ? unit.substr(unit.find('/')) : " " + unit;
+    if (is_count && unit_named(unit.substr(1)) == "s") unit = "/s";
   } else if (unit == "rps" || unit == "qps") {
     unit = "/s";
   } else if (!unit_named(unit).empty()) {
