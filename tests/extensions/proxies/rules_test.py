@@ -152,6 +152,33 @@ class Rules(simulator.Case):
         (self.folder / "p").write_text(file("/a", "/b"))
         self.command_error("import p --out o.json", 64, "missing_argument", "--route", "/b")
 
+    def test_an_address_that_gets_the_remaining_traffic_is_a_choice(self):
+        (self.folder / "p").write_text(
+            "upstream u { server 10.0.0.1; }\nserver { location /api/ { proxy_pass http://u; }\n"
+            "location / { proxy_pass http://10.0.0.9:3000; } }")
+        self.command_error("import p --out o.json", 64, "missing_argument", "10.0.0.9:3000")
+
+    def test_a_check_is_imported_only_if_it_goes_to_its_server_and_fails_on_a_503(self):
+        for line, code in [("expect ! status 500", 2), ("expect ! status 500-599", 0),
+                           ("expect status 200,503", 2), ("expect rstatus (2|3)[0-9][0-9]", 0),
+                           ("expect rstatus 0", 2), ("connect port 9 addr 10.0.0.9", 2)]:
+            (self.folder / "p").write_text(
+                BACKEND.format(f"option httpchk\nhttp-check {line}\n{CHECK}"))
+            (self.folder / "o.json").unlink(missing_ok=True)
+            self.command("import p --out o.json", code)
+
+    def test_envoy_retries_no_503_as_unavailable_and_its_panic_is_not_hidden(self):
+        def file(*statuses):
+            hosts = [{"socket_address": {"address": f"10.0.0.{n}"}, "health_status": status}
+                     for n, status in enumerate(statuses)]
+            route = {"cluster": "c", "retry_policy": {"retry_on": "connect-failure,unavailable"}}
+            return json.dumps({"static_resources": {"clusters": [{"name": "c", "hosts": hosts}],
+                                                    "listeners": [{"routes": [{"route": route}]}]}})
+
+        self.assertEqual(self.config(file("HEALTHY", "UNHEALTHY"))["retry_on"], ["connect"])
+        (self.folder / "p").write_text(file("HEALTHY", "UNHEALTHY", "UNHEALTHY"))
+        self.command("import p --out o.json", 2, "health_status")
+
     def test_nginx_reads_includes_from_the_folder_of_its_file_only(self):
         (self.folder / "etc/s/a").mkdir(parents=True)
         (self.folder / "etc/s/a/1.conf").write_text("proxy_read_timeout 7s;")
@@ -182,10 +209,11 @@ class Rules(simulator.Case):
                 (BACKEND.format("default-server check"), BACKEND.format(
                     "balance roundrobin\nretries 3\nretry-on conn-failure\nno option redispatch\n"
                     "timeout queue 1s\nhttp-reuse safe\noption http-keep-alive\n"
-                    "hash-type map-based\n"
+                    "hash-type map-based\nno log\ndefault-server pool-max-conn -1\n"
                     "default-server check inter 2s fall 3 rise 2 weight 1 maxconn 0 maxqueue 0")),
                 (nginx.format("", "", ""), nginx.format(
-                    "worker_connections 512;", "weight=1 max_fails=1 fail_timeout=10 max_conns=0",
+                    "worker_connections 512;",
+                    "weight=1 max_fails=1 fail_timeout=10 max_conns=0; keepalive_time 1h",
                     "proxy_connect_timeout 60s; proxy_read_timeout 60s; proxy_http_version 1.0; "
                     "proxy_next_upstream error timeout; proxy_next_upstream_tries 0; "
                     "proxy_next_upstream_timeout 0; proxy_cache off; proxy_request_buffering on;")),

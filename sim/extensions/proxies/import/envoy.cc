@@ -270,12 +270,12 @@ void read_route(const Resources::Route& route, Draft& draft) {
     if (is_among(word, "5xx gateway-error reset")) conditions.push_back("timeout");
     if (is_among(word, "5xx gateway-error reset reset-before-request connect-failure"))
       conditions.push_back("connect");
-    if (is_among(word, "5xx gateway-error unavailable") ||
-        (word == "retriable-status-codes" && lists_503))
+    if (is_among(word, "5xx gateway-error") || (word == "retriable-status-codes" && lists_503))
       conditions.push_back("status");
+    // The conditions of gRPC look at its own status, which a plain 503 lacks.
     constexpr std::string_view of_other_errors =
         "retriable-status-codes retriable-4xx refused-stream cancelled deadline-exceeded internal "
-        "resource-exhausted envoy-ratelimited http3-post-connect-failure";
+        "resource-exhausted unavailable envoy-ratelimited http3-post-connect-failure";
     if (conditions.size() == known && !is_among(word, of_other_errors))
       draft.inventory.list({retry_on.at, word}, "retry_on " + word, rule_for({}, {}));
   }
@@ -423,15 +423,30 @@ void read_servers(const Value& cluster, Resources& resources, Draft& draft) {
   if (assignment != nullptr) resources.chosen.push_back(assignment);
   for (const Value& host : read_key(cluster, "hosts", draft).children)
     add_server(host, host, false, uses_dns, draft);
-  for (const Value& group :
-       read_key(assignment != nullptr ? *assignment : cluster, "endpoints", draft).children) {
+  const std::vector<Value>& groups =
+      read_key(assignment != nullptr ? *assignment : cluster, "endpoints", draft).children;
+  for (const Value& group : groups) {
     const bool is_backup = has(group, "priority") && read_key(group, "priority", draft).text != "0";
+    if (groups.size() == 1) list_as_harmless(at(group, "load_balancing_weight"), draft);
     for (const Value& host : read_key(group, "lb_endpoints", draft).children)
       add_server(host, read_key(host, "endpoint.address", draft), is_backup, uses_dns, draft);
   }
   if (!draft.servers.empty() || !has(cluster, "eds_cluster_config")) return;
   draft.servers = {{directive_of(at(cluster, "eds_cluster_config"), "eds_cluster_config"),
                     draft.result.backend + ":80", 1, 0, false, true}};
+}
+
+// In panic, Envoy also uses the hosts whose health_status is unhealthy.
+void note_panic_from_start(const Value& cluster, Draft& draft) {
+  const auto unhealthy = std::ranges::find(draft.servers, 0U, &Server::weight);
+  if (unhealthy == draft.servers.end()) return;
+  const auto healthy = std::ranges::count_if(draft.servers, &Server::weight);
+  const Value& threshold = at(cluster, "common_lb_config.healthy_panic_threshold");
+  const std::string percent = threshold.is(Value::Kind::null) ? "50" : at(threshold, "value").text;
+  const Ratio share{static_cast<std::uint64_t>(healthy), draft.servers.size()};
+  if (share < parse_ratio(percent + "%").value.value_or(Ratio{}))
+    draft.ignore(unhealthy->directive, "health_status",
+                 "so few hosts are healthy that Envoy panics and uses all, unlike the model");
 }
 
 // Returns whether the cluster speaks HTTP/2. Options of a protocol that are set stay unread.
@@ -663,6 +678,7 @@ void read_envoy(Value root, Draft& draft) {
   read_failure_percentage(at(cluster, "outlier_detection"), draft);
   complete_limits(cluster, draft);
   read_servers(cluster, resources, draft);
+  note_panic_from_start(cluster, draft);
   list_keys(root, "", resources, draft);
 }
 

@@ -1,4 +1,6 @@
 // Reads a haproxy.cfg, by sections 2, 4 and 5 of HAProxy's configuration manual.
+#include <regex.h>
+
 #include <algorithm>
 #include <ranges>
 #include <utility>
@@ -319,19 +321,35 @@ class Backend {
     draft_.take(line, "max_accepted", std::to_string(limit));
   }
 
+  // Whether a 503 without a body meets this term of `http-check expect`.
+  static bool matches_503(const std::string& match, const std::string& value) {
+    if (match == "status") {
+      return std::ranges::any_of(split(value, ","), [](std::string_view range) {
+        const std::string_view low = take_until(range, '-');
+        return low <= "503" && "503" <= (range.empty() ? low : range);
+      });
+    }
+    regex_t pattern;
+    if (match == "string" || regcomp(&pattern, value.c_str(), REG_EXTENDED) != 0) return false;
+    const bool is_found = regexec(&pattern, match == "rstatus" ? "503" : "", 0, nullptr, 0) == 0;
+    regfree(&pattern);
+    return is_found;
+  }
+
   // The model's servers answer a check with 200, or else with 503 and no body.
   void read_expectation(const Directive& line) {
     const bool is_negated = line.word(2) == "!";
     const std::string match = line.word(is_negated ? 3 : 2), value = line.word(is_negated ? 4 : 3);
-    const bool is_status = is_among(match, "status rstatus");
-    const bool has_5xx = std::ranges::any_of(split(value, "^(|,-"), [](const std::string& each) {
-      return !std::string_view("1234").contains(each[0]) && !each.starts_with("[2");
-    });
-    if (is_status ? has_5xx == is_negated : is_among(match, "string rstring") && !is_negated) {
+    const bool is_known = is_among(match, "status rstatus string rstring");
+    if (is_known && matches_503(match, value) == is_negated) {
       draft_.note(line, Fate::taken, "a 503 fails the check");
     } else {
       draft_.ignore(line, "http-check expect", "in the model, a check fails if it gets a 503");
     }
+  }
+
+  void note_port_of_check(const Directive& line) {
+    draft_.note(line, Fate::approximated, "the port of the check fails whenever the server does");
   }
 
   // Patroni answers on port 8008, where only the primary passes "/".
@@ -345,6 +363,12 @@ class Backend {
         continue;
       }
       words.append_range(step->words);
+      if (step->word(1) == "connect" && std::ranges::contains(step->words, "addr")) {
+        draft_.ignore(*step, step->words[0] + " connect addr",
+                      "in the model, a check goes to its server");
+      } else if (step->word(1) == "connect" && std::ranges::contains(step->words, "port")) {
+        note_port_of_check(*step);
+      }
       if (step->words[0] == "http-check" && step->word(1) == "expect") read_expectation(*step);
     }
     const auto mentions = [&](std::string_view list) {
@@ -513,6 +537,7 @@ class Backend {
         if (time.ns == 0) server.shared.erase(keys.at(word));
       } else if (word == "port") {
         has_patroni_port_ |= line.word(++i) == "8008";
+        note_port_of_check(line);
       } else if (word == "observe") {
         if (!is_among(line.word(++i), "layer4 layer7 none"))
           draft_.reject(line, line.word(i), "layer4 or layer7");

@@ -24,7 +24,7 @@ constexpr Rule rules_of_haproxy[] = {
      "localpeer tune.bufsize tune.maxrewrite tune.http.* tune.h2.* .diag .notice .warning",
      "sets up the process"},
     {harmless,
-     "log log-* error-log-format unique-id-* capture declare stats node description id guid "
+     "log no:log log-* error-log-format unique-id-* capture declare stats node description id guid "
      "email-alert option:httplog option:httpslog option:tcplog option:dontlog* option:log* "
      "option:contstats option:socket-stats http-request:capture http-response:capture "
      "http-request:set-log-level",
@@ -65,7 +65,7 @@ constexpr Rule rules_of_haproxy[] = {
     {harmless,
      "http-check:send http-check:connect http-check:comment http-check:send-state tcp-check",
      "says what a check sends"},
-    {ignored, "server:addr http-check:connect:addr", "in the model, a check goes to its server"},
+    {ignored, "server:addr", "in the model, a check goes to its server"},
     {harmless, "spread-checks max-spread-checks", "moves the phase of checks, as each seed does"},
     {harmless, "server:resolvers server:resolve-* server:init-addr",
      "finds addresses, which do not change in a run"},
@@ -77,7 +77,8 @@ constexpr Rule rules_of_haproxy[] = {
      "http-request:replace-uri http-request:set-query",
      "changes the path, but not the way", /*changes_path=*/true},
     {harmless,
-     "no:option:* rate-limit:sessions:0 maxconnrate:0 maxsessrate:0 server:minconn:0 nbproc:1",
+     "no:option:* rate-limit:sessions:0 maxconnrate:0 maxsessrate:0 server:minconn:0 nbproc:1 "
+     "server:pool-max-conn:-1",
      "is the default"},
     {ignored,
      "cookie dynamic-cookie-key stick appsession use-server force-persist ignore-persist "

@@ -198,6 +198,8 @@ void read_upstream_line(const Directive& line, bool reuses, Draft& draft) {
         line, name,
         std::to_string(std::min<std::uint64_t>(draft.number(line, line.word(1)), 1'000'000)));
     draft.note(line, Fate::approximated, "for each server");
+  } else if (name == "keepalive_time" && line.word(1) == "1h") {
+    draft.note(line, Fate::harmless, "is the default");
   } else if (name == "keepalive_time") {
     draft.ignore(line, name, "in the model, only idleness ends a connection");
   } else if (name == "keepalive_timeout") {
@@ -372,7 +374,8 @@ void list_lines(const Block& block, Draft& draft) {
       return word.starts_with('=') || word.starts_with('@');
     });
     for (const std::string& word : line.words) {
-      if (name == "listen" && (word == "udp" || word.starts_with("backlog=")))
+      if (name == "listen" &&
+          (word == "udp" || (word.starts_with("backlog=") && word != "backlog=511")))
         draft.ignore(line, "listen " + word.substr(0, word.find('=')), "the model lacks it");
     }
     if (is_among(name, "if events")) {
@@ -470,8 +473,16 @@ void read_nginx(const std::string& file, std::string_view text, std::uint32_t so
   }
   for (Pass& pass : survey.passes) {
     if (spellings.contains(lower(pass.target))) pass.target = spellings[lower(pass.target)];
-    if ((survey.upstreams.empty() || pass.target == draft.answers.backend) &&
-        !pass.target.empty() && !pass.target.starts_with('$'))
+  }
+  // An address is a choice beside the upstreams if it gets the remaining traffic, and they do not.
+  const auto is_main = [](const Pass& pass) { return route_of(pass).takes_remaining_traffic; };
+  const bool has_main_upstream = std::ranges::any_of(survey.passes, [&](const Pass& pass) {
+    return targets.contains(pass.target) && is_main(pass);
+  });
+  for (const Pass& pass : survey.passes) {
+    if (pass.target.empty() || pass.has_variable_target()) continue;
+    if (survey.upstreams.empty() || pass.target == draft.answers.backend ||
+        (!has_main_upstream && is_main(pass)))
       targets.emplace(pass.target, nullptr);
   }
   if (!draft.choose(std::views::keys(targets) | std::ranges::to<Words>(), {source},
