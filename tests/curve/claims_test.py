@@ -59,6 +59,12 @@ def test_a_blurred_frontier_is_not_rounded_to_zero(folder, first_seed):
     assert float(found["holds_at"].removesuffix("%")) > 0
 
 
+def test_a_frontier_says_that_its_bounds_are_not_judged_under_random_faults(folder):
+    found = ask(folder, queue(1), "frontier", "--vary", "network.loss=0%:1%", "--seeds", "1",
+                "--profile", "default", "--require", "failed<=100%", "--set", "duration=1s")
+    assert "bounds_judged_as_written" in [each["code"] for each in found["warnings"]]
+
+
 def test_a_looser_objective_allows_no_less_load(folder):
     loads = [ask(folder, queue(1), "curve", "--objective", objective, "--no-plot",
                  "--no-bottleneck")["lines"][0]["within_objective"]

@@ -263,6 +263,12 @@ ExitCode execute_frontier(const Arguments& arguments) {
       .data = {{"path", range.path},
                {"seeds", question.seeds.text()},
                {"asked_metrics", json_cell(to_json(shown))}}};
+  // A note that only some values have concerns a probe, and not the answer.
+  std::ranges::copy_if(first.notes, std::back_inserter(result.warnings), [&](const Note& note) {
+    return std::ranges::all_of(frontier.values, [&](const auto& each) {
+      return std::ranges::contains(each.second.spec.notes, note.message, &Note::message);
+    });
+  });
   if (frontier.breaks) explain_frontier(frontier, range, consent_arguments(arguments), result);
   const ExitCode code =
       is_cancelled() ? ExitCode::inconclusive : judge_frontier(frontier, range, result);
