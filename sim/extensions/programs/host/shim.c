@@ -3,6 +3,13 @@
 #include "sim/extensions/programs/host/bare_call.c"
 #include "sim/extensions/programs/host/control.h"
 
+// Turns the result of a system call into that of a function of the C library.
+static int as_in_c(long result) {
+  extern int* __errno_location(void) __attribute__((weak));
+  if (result < 0) *__errno_location() = (int)-result;
+  return result < 0 ? -1 : (int)result;
+}
+
 // The std::random_device of libstdc++, which would ask the CPU.
 unsigned _ZNSt13random_device9_M_getvalEv(void) {
   unsigned word = 0;
@@ -10,14 +17,19 @@ unsigned _ZNSt13random_device9_M_getvalEv(void) {
   return word;
 }
 
-// A C library would hold back the lines that a server writes to a pipe, as to tee.
-__attribute__((constructor)) static void write_each_line(void) {
+// A C library would hold back the lines that a server writes to a pipe, as to tee. Only a process
+// that listens writes each line at once: a filter would then get SIGPIPE from `head`.
+int listen(int socket, int backlog) {
   enum { line_buffered = 1 };
   extern unsigned long getauxval(unsigned long type) __attribute__((weak));
   extern int setvbuf(void* file, char* buffer, int mode, unsigned long size) __attribute__((weak));
+  extern int fflush(void* file) __attribute__((weak));
   extern void* stdout __attribute__((weak));
-  if (getauxval != 0 && getauxval(auxiliary_output_is_piped) == 1)
+  if (getauxval != 0 && getauxval(auxiliary_output_is_piped) == 1) {
     setvbuf(stdout, 0, line_buffered, 0);
+    fflush(stdout);
+  }
+  return as_in_c(system_call(SYS_listen, socket, backlog, 0));
 }
 
 // --- Scripts -------------------------------------------------------------------------------------
@@ -48,10 +60,7 @@ int execve(const char* file, char* const* arguments, char* const* variables) {
   enum { may_execute = 1 };
   if (system_call(SYS_getpid, 0, 0, 0) != script ||
       system_call(SYS_access, (long)file, may_execute, 0) != 0) {
-    extern int* __errno_location(void) __attribute__((weak));
-    const long error = system_call(SYS_execve, (long)file, (long)arguments, (long)variables);
-    *__errno_location() = (int)-error;
-    return -1;
+    return as_in_c(system_call(SYS_execve, (long)file, (long)arguments, (long)variables));
   }
   char directory[4096];
   directory[0] = 0;

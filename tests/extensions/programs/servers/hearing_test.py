@@ -25,8 +25,15 @@ class Lines(ServerCase):
         for group in (server(printing, server=f"{BUFFERING_PYTHON} main.py"),
                       server(printing, server=f'sh -c "{BUFFERING_PYTHON} main.py | cat"'),
                       shell("sleep 1", "{ echo PANIC; sleep 99; } | grep PANIC"),
-                      shell("sleep 1", "{ echo PANIC; sleep 99; } | grep PANIC | tee copy")):
+                      server("import ctypes; ctypes.CDLL(None).puts(b'PANIC')",
+                             server=f'sh -c "{BUFFERING_PYTHON} -E main.py | tee copy"')):
             self.play(alone(group | {"never_logs": {"panic": "PANIC"}}), 1)
+
+    def test_a_filter_writes_its_lines_together_as_on_linux(self):
+        group = shell("seq 5 >lines", "for i in $(seq 40); do",
+                      "{ sort lines || echo PANIC >&2; } | head -n 1; done",
+                      never_logs={"panic": "PANIC"})
+        self.play(alone(group), 0)
 
     def test_colours_do_not_defeat_a_pattern(self):
         group = shell(r"sleep 1; printf '\033[1;31mERROR\033[0m: lost\n'",
