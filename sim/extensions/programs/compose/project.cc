@@ -41,6 +41,10 @@ const std::string& name_of_item(const Value& item) {
 std::optional<Words> words_at(const Value& v) try {
   if (v.is(null)) return std::nullopt;
   if (v.is(object)) refuse(v, "a text or a list");
+  // No shell reads the text, and Compose drops all from the first of a shell's operators on.
+  static const Regex has_operator(
+      R"((?s)(?:[^'"\\;&|<>]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")*[;&|<>].*)");
+  if (has_operator.matches(v.text)) refuse(v, "a list, or sh -c '...' around a shell's operators");
   if (v.text.find_first_not_of(" \t\n") != std::string::npos) return words_of(v.text);
   Words words;
   for (const Value& each : v.children) words.push_back(text_of(each));
@@ -105,12 +109,12 @@ class ProjectReader {
     project_.remarks.emplace(at, Remark{directive, fate, {reason}});
   }
 
-  Variables read_variables(const fs::path& file, Position at) {
+  Variables read_variables(const fs::path& file, Position at, Variables earlier = {}) {
     const FileText content = read_file(file);
     if (content.status != FileStatus::complete)
       throw Problem{ErrorCode::cannot_read, at, visible(file.string()) + ": " + content.why};
     // An error shows no line of the file, which may hold a password.
-    return expander_.read(content.text, problems_.add_source(file.filename()));
+    return expander_.read(content.text, problems_.add_source(file.filename()), std::move(earlier));
   }
 
   std::string path_of(const std::string& written) const {
@@ -181,14 +185,16 @@ class ProjectReader {
   }
 
   void read_environment(const Value& v, Service& service) {
+    Variables of_files;
     for (const Value& each : items_of(get(v, "env_file"))) {
       const fs::path file = path_of(text_of(each.is(object) ? get(each, "path") : each));
       if (each.find("format")) remark("env_file.format", get(each, "format"));
       if (std::error_code ignored;
           lower(get(each, "required").text) == "false" && !fs::exists(file, ignored))
         continue;
-      for (auto& [name, value] : read_variables(file, each.at)) service.environment[name] = value;
+      of_files = read_variables(file, each.at, std::move(of_files));
     }
+    service.environment.insert(of_files.begin(), of_files.end());
     const Value& given = get(v, "environment");
     if (given.is(string)) refuse(given, "a list or a mapping");
     for (const Value& each : given.children) {

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "sim/base/escape.h"
+#include "sim/extensions/programs/compose/rules.h"
 #include "sim/extensions/programs/images/image.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/regex.h"
@@ -129,8 +130,11 @@ class ScenarioWriter {
     w_.key(group_of(service.name)).begin_object();
     if (service.count != 1) w_.member("count", service.count);
     w_.member("image", reference);
-    if (service.entrypoint || service.command)
-      w_.member("server", literal(command_from(command_of(service, image.defaults())), service));
+    const std::string command =
+        literal(command_from(command_of(service, image.defaults())), service);
+    if (service.entrypoint || service.command) w_.member("server", command);
+    if (!get(image.defaults(), "StopSignal").text.empty())
+      project_.remarks.emplace(Position{}, remark_on("stop_signal"));
     if (!service.user.empty()) w_.member("user", service.user);
     if (!service.working_directory.empty())
       w_.member("working_directory", service.working_directory);
@@ -176,7 +180,7 @@ class ScenarioWriter {
         files[fs::path(mount.target) / ""] = {};
       }
     }
-    if (service.name == tested_service_) files.merge(files_of_test());
+    if (service.name == tested_service_) files.merge(files_of_test(service));
     if (!real_files.empty()) {
       w_.key("real_files").begin_object();
       for (const auto& [target, source] : real_files) w_.member(target, source);
@@ -188,13 +192,14 @@ class ScenarioWriter {
     w_.end_object();
   }
 
-  std::map<std::string, Words> files_of_test() {
+  std::map<std::string, Words> files_of_test(const Service& service) {
     project_.assumed.push_back(
         {"assumed_test",
          "the test may fail during the faults. Once they have ended, it must "
          "succeed within five attempts (--test)"});
     const std::string folder = formatted("{}/{}/", folder_of_templates, name_of_own_template);
-    const std::string command = command_from({"/bin/sh", "-c", std::string(test_)});
+    const std::string command =
+        command_from({"/bin/sh", "-c", literal(std::string(test_), service)});
     return {{folder + "serial_driver_test", {"#!/bin/sh", command + " || true"}},
             {folder + "eventually_test",
              {"#!/bin/sh", "for attempt in 1 2 3 4; do", "  " + command + " && exit", "  sleep 2",

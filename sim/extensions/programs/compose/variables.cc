@@ -115,8 +115,7 @@ std::string Expander::take_value(std::string_view& text, Position& at, const Var
   return quote == '"' ? expand(value, at, earlier) : value;
 }
 
-Variables Expander::read(std::string_view text, std::uint32_t source) {
-  Variables variables;
+Variables Expander::read(std::string_view text, std::uint32_t source, Variables variables) {
   for (Position at{source, 1, 1}; !text.empty(); ++at.line) {
     const std::size_t end = std::min(text.find_first_of("=:#\n"), text.size());
     std::string_view name = without_blanks(text.substr(0, end));

@@ -66,6 +66,23 @@ def test_what_a_scenario_lacks_is_refused_until_it_is_accepted(keys, name):
     assert imported("--accept", name)["nodes"]["a"]["image"] == "images.tar#app:1"
 
 
+def test_a_file_of_variables_sees_the_earlier_ones():
+    save("images.tar", {"app:1": ([TEMPLATE], DEFAULTS)})
+    pathlib.Path("a.env").write_text("MODE=on\n")
+    pathlib.Path("b.env").write_text("USED=${MODE:-off}\n")
+    write({"a": {"image": "app:1", "env_file": ["a.env", "b.env"]}})
+    assert imported()["nodes"]["a"]["environment"] == {"MODE": "on", "USED": "on"}
+
+
+def test_a_command_that_compose_would_cut_or_ballast_rewrite_is_refused():
+    save("images.tar", {"app:1": ([TEMPLATE], {"Cmd": ["echo", "{name}"]})})
+    write({"a": {"image": "app:1", "command": "srv 'a && b' && srv two"}})
+    assert imported(code=65)["errors"][0]["code"] == "wrong_value"
+    write({"a": {"image": "app:1"}})
+    errors = imported("--test", "a=echo {index}", code=2)["errors"]
+    assert [error["suggestion"] for error in errors] == ["{name}", "{index}"]
+
+
 def test_a_line_that_an_alias_repeats_is_refused_once():
     pathlib.Path("compose.yaml").write_text("services:\n  a: &a {image: a, novel: 1}\n  b: *a\n")
     assert [error["suggestion"] for error in imported(code=2)["errors"]] == ["novel"]
