@@ -62,10 +62,13 @@ void move_to_places(std::vector<InstalledFile>& files, const Launch& launch, con
   std::map<std::string, std::string> folders;  // A value is the folder's place.
   for (InstalledFile& file : files) {
     const std::string path = std::move(file.path);
-    const std::size_t name = path.rfind('/', path.size() - 2) + 1;
-    const auto folder = folders.find(path.substr(0, name));
+    auto folder = folders.end();
+    for (std::size_t end = path.size(); folder == folders.end() && end > 1; --end) {
+      if (path[end - 2] == '/') folder = folders.find(path.substr(0, end - 1));
+    }
     const bool is_within = folder != folders.end();
-    file.path = is_within ? folder->second + path.substr(name) : place_on_node(launch, path);
+    file.path = is_within ? folder->second + path.substr(folder->first.size())
+                          : place_on_node(launch, path);
     if (file.key.empty()) continue;
     if (path.ends_with('/')) {
       folders[path] = file.path;

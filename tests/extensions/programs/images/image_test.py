@@ -87,13 +87,29 @@ def test_a_copied_folder_keeps_its_links_and_belongs_to_the_user(folder):
 
 def test_a_copy_follows_the_links_of_the_image_to_its_place_and_hides_those_within():
     image({"etc/used": link("offered"), "etc/offered": "old\n", "app/conf": link("/etc/group"),
-           "app/lib": link("/usr/lib")})
+           "app/lib": link("/usr/lib"), "app/more": link("/usr/lib")})
     os.makedirs("src/lib")
-    for name in ("new", "src/conf", "src/lib/own"):
+    for name in ("new", "src/conf", "src/lib/own", "nested"):
         pathlib.Path(name).write_text(name + "\n")
-    play({"app": script("cat /etc/offered /app/conf /app/lib/*; stat -c %s /etc/group",
-                        real_files={"/etc/used": "new", "/app": "src"})})
-    assert log() == ["new", "src/conf", "src/lib/own", "31"]
+    play({"app": script("cat /etc/offered /app/conf /app/lib/* /app/more/*; stat -c %s /etc/group",
+                        real_files={"/etc/used": "new", "/app": "src", "/app/more/z": "nested"})})
+    assert log() == ["new", "src/conf", "src/lib/own", "nested", "31"]
+
+
+@pytest.mark.parametrize("shell", ["busybox", "tini"])
+def test_a_crash_behind_busybox_or_an_init_is_the_end_of_the_server(shell):
+    image({"opt/" + shell: pathlib.Path(shutil.which("sh")).read_bytes(),
+           "opt/sh": link(shell)})
+    summary = play({"app": script("sleep 1; sh -c 'kill -SEGV $$' &", server="/opt/sh /script")},
+                   code=1)
+    assert summary["violations"][0]["property"] == "server_ended"
+
+
+def test_a_node_ends_with_its_first_process_as_a_container_does():
+    image()
+    play({"job": {"image": "image.tar", "server": "sh -c 'sleep 999 &'", "runs_once": True},
+          "app": script("echo started", after=["job"])})
+    assert log(2) == ["started"]
 
 
 def test_a_cache_that_has_lost_a_file_is_filled_again(cache):

@@ -250,7 +250,8 @@ long signal_group(int group, int signal);
 void release_parent(void);
 // These tell whether the caller is the server itself, whose crash ends the node.
 void note_listening(void);
-void note_program(const char* path);
+const char* last_name_of(const char* path);
+void note_program(const char* path, const char* first_argument);
 bool is_tee(void);
 // These serve runner_detach and runner_kill_session.
 long detach_from_server(void);

@@ -39,9 +39,7 @@ static void copy_text(char* to, size_t room, const char* text) {
 }
 
 void name_program(const char* path) {
-  const char* name = path + length_of(path);
-  while (name > path && name[-1] != '/') --name;
-  copy_text(program_name, sizeof program_name, name);
+  copy_text(program_name, sizeof program_name, last_name_of(path));
 }
 
 // The name and the state of a process are those of its main thread. Returns null if that has ended.

@@ -334,10 +334,18 @@ static SignalCause end_of(int child, int status) {
 
 void note_listening(void) { self->has_listened = true; }
 
-void note_program(const char* path) {
-  static const char* const shells[] = {"sh", "ash", "dash", "bash", "ksh", "zsh"};
+const char* last_name_of(const char* path) {
   const char* name = path + length_of(path);
   while (name > path && name[-1] != '/') --name;
+  return name;
+}
+
+// An init of containers counts as a shell, because it starts nothing again either.
+void note_program(const char* path, const char* first_argument) {
+  static const char* const shells[] = {"sh",  "ash",  "dash",        "bash",     "ksh",
+                                       "zsh", "tini", "tini-static", "dumb-init"};
+  const char* name = last_name_of(path);
+  if (compare(name, "busybox") == 0 && first_argument != NULL) name = last_name_of(first_argument);
   self->is_shell = false;
   for (size_t i = 0; i < COUNT(shells); ++i) self->is_shell |= compare(name, shells[i]) == 0;
   self->is_tee = compare(name, "tee") == 0;
@@ -365,10 +373,11 @@ static bool is_crash_of_server(int status) {
 }
 
 // The simulator watches the first process. If that has only started a daemon, it stays, and ends as
-// the last one does. So it does after SIGTERM, which ends a script before its server.
+// the last one does. So it does after SIGTERM, which ends a script before its server. As in Docker,
+// an image's server cannot become a daemon.
 int end_process(int status) {
   if (family.forks == 0 || family.crash != 0) return status;
-  if (self == first && status != 0 && !family.is_terminated) return status;
+  if (self == first && (status != 0 || has_image) && !family.is_terminated) return status;
   if (is_crash_of_server(status)) {
     if (self == first) return status;
     first->status = family.crash = status;
