@@ -79,7 +79,9 @@ class Patroni(ServerCase):
 
     def seconds_until_writes_end(self, scenario, action, *settings):
         """Returns the mean for two phases of Patroni's loop."""
-        return sum(self.last_write(scenario, at, action, settings) for at in (40, 45)) / 2
+        both = [self.last_write(scenario, at, action, settings) for at in (40, 45)]
+        print(f"\n{scenario}, {action}: last writes at {both[0]:.1f} s and {both[1]:.1f} s")
+        return sum(both) / 2
 
     def last_write(self, scenario, at, action, settings):
         fault = {"at": f"{at}s", **action}
@@ -107,6 +109,5 @@ class Patroni(ServerCase):
             model = self.seconds_until_writes_end("model.json", fault_of("store"),
                                                   "--set=nodes.store.config.like=etcd",
                                                   "--set=nodes.store.count=1")
-            print(f"\n{fault_of('etcd')}: last write at {real:.1f} s, in the model {model:.1f} s")
             self.assertLess(real, 42)
             self.assertAlmostEqual(model, real, delta=10)  # That is one loop_wait.
