@@ -37,46 +37,57 @@ std::optional<Duration> round_trip_in(Table& table, const Column& column) {
   return time > longest_delay ? std::nullopt : time;
 }
 
-// Returns the unit that a title or the first heading names. A unit stands after "in" or a word for
-// time, or alone between punctuation, and so not in "second run" or "for 60 seconds". "US" is also
-// a country and "(s)" a plural, so these two need a word for time, as in "RTT (US)".
-std::string_view unit_in_words(std::string_view text) {
-  constexpr std::string_view words_for_time[] = {"rtt",  "latency", "ping", "trip", "trips",
-                                                 "time", "delay",   "avg",  "mean"};
-  bool is_of_time = false;
-  for (const auto phrase : text | std::views::chunk_by([](char a, char b) {
-                             constexpr std::string_view punctuation = ",;:.\t\"#()[]";
-                             return !punctuation.contains(a) && !punctuation.contains(b);
-                           })) {
-    std::string words(std::from_range, phrase);
-    std::ranges::replace_if(words, [](char c) { return c == '_' || c == '/'; }, ' ');
-    std::string_view rest = words;
-    rest.remove_prefix(std::min(rest.find_first_not_of(' '), rest.size()));
-    rest = rest.substr(0, rest.find_last_not_of(' ') + 1);
-    const bool is_alone = !rest.contains(' ');
-    for (std::string before; !rest.empty();) {
-      const std::string_view word = take_until(rest, ' ');
-      const std::string_view unit = unit_named(lower(word));
-      const bool is_announced = before == "in" || std::ranges::contains(words_for_time, before);
-      const bool is_unit = word == "US"   ? is_alone && is_of_time
-                           : word == "s"  ? is_announced || (is_alone && is_of_time)
-                           : unit == "s"  ? (is_announced && word != "second") || is_alone
-                           : word == "us" ? is_announced || is_alone
-                                          : !parse_measured(before, "s");
-      if (is_unit && !unit.empty()) return unit;
-      before = lower(word);
-      is_of_time |= std::ranges::contains(words_for_time, before);
+// A unit that a title or the first heading mentions. "us" is also a region and "s" an ending, so
+// the place of such a word decides how much it says.
+struct MentionedUnit {
+  enum class Weight : std::uint8_t { none, doubtful, clear, bracketed } weight = Weight::none;
+  std::string_view unit = "ms";
+
+  // Bare numbers have this unit. It is empty if the user must name it.
+  std::string_view of_numbers() const { return weight == Weight::doubtful ? "" : unit; }
+};
+
+MentionedUnit weightier(MentionedUnit first, MentionedUnit second) {
+  return second.weight > first.weight ? second : first;
+}
+
+MentionedUnit unit_in_words(std::string_view text) {
+  using enum MentionedUnit::Weight;
+  constexpr std::string_view separators = " \t,;:.'\"#/_-()[]";
+  MentionedUnit found;
+  std::string_view previous;
+  for (std::size_t at = 0; (at = text.find_first_not_of(separators, at)) != text.npos;) {
+    const std::string_view before = text.substr(0, at);
+    const std::string_view word = text.substr(at, text.find_first_of(separators, at) - at);
+    const std::string_view after = text.substr(at += word.size());
+    const std::string_view unit = unit_named(lower(word));
+    const bool is_bracketed = before.ends_with(" (") || before.ends_with('[') || before == "(" ||
+                              (before.ends_with('(') && word != "s");
+    const bool ends_phrase = after.empty() || std::string_view(",;\t)]\"").contains(after[0]);
+    const bool is_other_word = word == "US" || word == "S" || lower(word) == "second" ||
+                               before.ends_with('\'') || after.starts_with('-') ||
+                               (before.ends_with(' ') && parse_measured(previous, "s"));
+    const bool is_announced =
+        before.empty() || lower(previous) == "in" || before.ends_with('_') || before.ends_with('-');
+    const bool is_ambiguous = unit == "s" || word == "us";
+    previous = word;
+    if (unit.empty()) continue;
+    if (is_bracketed && ends_phrase) {
+      found = weightier(found, {bracketed, unit});
+    } else if (!is_other_word && !before.ends_with('(')) {
+      found = weightier(found,
+                        {!is_ambiguous || (is_announced && ends_phrase) ? clear : doubtful, unit});
     }
   }
-  return {};
+  return found;
 }
 
 RoundTrips read_pings(RecordingLines& file, Table& table, const Column& from, const Column& to,
-                      std::string_view unit_of_title) {
+                      MentionedUnit of_title) {
   std::optional<Column> time = table.column_for("rtt", headings_of_pings);
   if (time && time->unit.empty() &&
       table.find(headings_of_pings).value_or(from).index == time->index)
-    time->unit = unit_of_title.empty() ? "ms" : unit_of_title;
+    time->unit = of_title.of_numbers();
   if (!time) time = table.column_for("rtt", headings_of_other_times);
   if (!time) {
     file.problems().add(ErrorCode::missing_key, file.at(),
@@ -119,7 +130,7 @@ void add_name(const std::string& name, Position at, std::set<std::string>& known
   }
 }
 
-RoundTrips read_matrix(RecordingLines& file, Table& table, std::string_view unit_of_title) {
+RoundTrips read_matrix(RecordingLines& file, Table& table, MentionedUnit of_title) {
   if (file.has_named_columns()) {
     file.problems().add(ErrorCode::missing_key, file.at(),
                         "the file lacks the columns that its name gives; for a matrix, " +
@@ -127,8 +138,16 @@ RoundTrips read_matrix(RecordingLines& file, Table& table, std::string_view unit
   }
   const std::vector<std::string>& headings = table.headings();
   const NamedColumn* const named = file.named("rtt");
-  std::string_view unit = named != nullptr ? named->unit : unit_in_words(headings.front());
-  if (unit.empty()) unit = unit_of_title;
+  const std::string_view unit =
+      named != nullptr && !named->unit.empty()
+          ? named->unit
+          : weightier(unit_in_words(headings.front()), of_title).of_numbers();
+  if (unit.empty()) {
+    file.problems().add(ErrorCode::wrong_value, file.at(),
+                        "the title or the first heading leaves the unit in doubt; " +
+                            file.advice_to_name("rtt=:ms"));
+    return {};
+  }
   RoundTrips matrix;
   std::set<std::string> receivers, senders;
   std::map<std::string, std::string> spellings;
@@ -145,7 +164,7 @@ RoundTrips read_matrix(RecordingLines& file, Table& table, std::string_view unit
     }
     add_name(sender, table.at(0), senders, file.problems());
     for (std::size_t i = 1; i < headings.size(); ++i) {
-      if (const auto time = round_trip_in(table, {i, unit.empty() ? "ms" : unit}))
+      if (const auto time = round_trip_in(table, {i, unit}))
         matrix.times[{sender, headings[i]}] = *time;
     }
   }
@@ -166,18 +185,18 @@ bool has_only_names(RecordingLines& file) {
 // `ahead` reads the same text.
 RoundTrips read_either_form(RecordingLines& file, RecordingLines& ahead) {
   ahead.next();
-  std::string_view unit_of_title;
+  MentionedUnit of_title;
   while (file.next()) {
     const bool has_next_line = ahead.next();
     Table table(file);
     if (!table.is_title()) {
       const std::optional<Column> from = table.column_for("from", headings_of_senders);
       const std::optional<Column> to = table.column_for("to", headings_of_receivers);
-      if (from && to) return read_pings(file, table, *from, *to, unit_of_title);
+      if (from && to) return read_pings(file, table, *from, *to, of_title);
       if (table.is_json()) return {};
-      if (!has_next_line || !has_only_names(ahead)) return read_matrix(file, table, unit_of_title);
+      if (!has_next_line || !has_only_names(ahead)) return read_matrix(file, table, of_title);
     }
-    if (unit_of_title.empty()) unit_of_title = unit_in_words(file.line());
+    of_title = weightier(of_title, unit_in_words(file.line()));
   }
   return {};
 }

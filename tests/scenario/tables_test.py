@@ -277,7 +277,10 @@ def delay_between_zones(folder, text, code=(0, 2)):
         ("Round trips, second run", 62), ("Average of 60 seconds of ping", 62),
         ("Mean RTT with one ping every 5 s", 62), ("Ping for 60 seconds (ms)", 62),
         ("Round trips in us-east-1", 62), ("RTT (us) between racks", 62_000),
-        ("Round trips in us, measured 2025-01-31", 62_000), ("Latency (s) of regions", 0.062)])])
+        ("Round trips in us, measured 2025-01-31", 62_000), ("Latency (s) of regions", 0.062),
+        ("Latency between U.S. regions", 62), ("Between our data center(s) in ms", 62),
+        ("Regions: eu, us, ap (RTT in ms)", 62), ("Round trips in us_east_1 (ms)", 62),
+        ("Round-trip times (s)", 0.062)]), ("p50_us", 62_000), ("rtt-us", 62_000)])
 def test_a_matrix_has_the_unit_that_it_names(beginning, number, folder):
     assert delay_between_zones(folder, f"{beginning},east,west\neast,,{number}\n") == "31ms"
 
@@ -313,6 +316,11 @@ def test_each_way_of_saving_gives_the_same_round_trip(seed, folder):
         [in_any_case(["from", "to", heading, "loss"], draw), ["east", "west", number, 0.5]],
         [[heading, "east", "west"], ["east", "", number], ["west", number, ""]]])
     assert nanoseconds(delay_between_zones(folder, as_a_spreadsheet(table, draw))) == half * 1000
+
+
+@pytest.mark.parametrize("rows", ["from,east,west\neast,,62", "from,to,rtt\neast,west,62"])
+def test_a_doubtful_unit_in_a_title_is_refused(rows, folder):
+    delay_between_zones(folder, f"Latency in us and eu regions\n{rows}\n", 65)
 
 
 def test_pings_may_have_a_column_of_units_but_no_empty_zone(folder):

@@ -28,12 +28,12 @@ NamedHeading split_off_unit(const std::string& heading) {
   if (mark == text.npos) return {lower(heading)};
   std::string unit = text.substr(mark + 1);
   if (unit.contains('/')) {
-    // Any other word may be a multiple, as in kops/s. It stays, so that no cell can be read.
-    constexpr std::string_view counts[] = {
-        "", "1", "r", "req", "reqs", "request", "requests", "op", "ops", "operations", "queries"};
-    const bool is_count = std::ranges::contains(counts, unit.substr(0, unit.find('/')));
-    unit = is_count ? unit.substr(unit.find('/')) : " " + unit;
-    if (is_count && unit_named(unit.substr(1)) == "s") unit = "/s";
+    // Any other word may be a multiple, as in kops/s, and stays.
+    constexpr std::string_view counts =
+        "  1 r req reqs request requests op ops operations queries tx txn txns transactions writes "
+        "reads msg msgs messages jobs calls ";
+    if (counts.contains(' ' + unit.substr(0, unit.find('/')) + ' ')) unit.erase(0, unit.find('/'));
+    if (unit.starts_with('/') && unit_named(unit.substr(1)) == "s") unit = "/s";
   } else if (unit == "rps" || unit == "qps") {
     unit = "/s";
   } else if (!unit_named(unit).empty()) {
@@ -164,7 +164,9 @@ class MeasurementReader {
   }
 
   void read_cell(std::size_t index, MeasuredPoint& point) {
-    const std::string& name = headings_[index].name;
+    const auto& [name, unit] = headings_[index];
+    if (unit.contains('/') && !unit.starts_with('/'))
+      return table_.wrong(index, formatted("requests a second, and not {}", in_quotes(unit)));
     if (is_load(name)) {
       const std::optional<OfferedLoad> load = parse_load(quantity_at(index), name == "clients");
       if (!load) return table_.wrong(index, load_form(name == "clients"));
