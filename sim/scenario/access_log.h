@@ -23,7 +23,7 @@ struct LoggedRequest {
   bool is_error = false;             // the status is 5xx
   // If the log has a duration whose unit is unknown, this names its field.
   std::string_view lacks_unit;
-  bool has_unknown_times = false;       // Its numbers without names fit no known format.
+  bool has_unknown_times = false;       // Its further fields fit no known format.
   std::optional<std::string_view> key;  // A table may have a column for it.
   std::string_view backend;
   std::string_view server;

@@ -283,7 +283,7 @@ class RequestReader {
   void refuse_unknown_times() {
     file_.problems().add(
         ErrorCode::wrong_value, file_.at(),
-        "the numbers without names fit no known format; " + std::string(formats_advice));
+        "the times of the line fit no known format; " + std::string(formats_advice));
   }
 
   void account_for_service_times(std::string_view needed) {

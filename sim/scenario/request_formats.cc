@@ -87,7 +87,7 @@ constexpr RequestFormat known_formats[] = {
 std::span<const RequestFormat> request_formats() { return known_formats; }
 
 bool is_status_without_answer(std::string_view status) {
-  return status == "101" || status == "499" || status == "502" || status == "504";
+  return status == "0" || status == "101" || status == "499" || status == "502" || status == "504";
 }
 
 }  // namespace ballast

@@ -165,7 +165,7 @@ class Logs(RecordingCase):
             require_error(self.errors(line(" " + number)), "wrong_value", number, "#service=:ms")
             self.assertEqual(self.play(line(" " + number), requests=f"r.log#service=:{unit}"),
                              [(0, 18.4, "/")])
-        for fields in " 512 18400", " 0.020 5.000", ' "2.50"':
+        for fields in " 512 18400", " 0.020 5.000", ' "2.50"', " took: 18ms", " request: 0.200":
             error, = self.errors(line(fields))
             formats = json.loads(re.search(r'"formats": (\[.*\])', error["message"])[1])
             self.assertEqual(self.play(line(fields), formats=formats), [(0, None, "/")])
@@ -176,6 +176,7 @@ class Logs(RecordingCase):
 
         self.assertEqual(service(" request_time: 0.200 upstream_connect_time: 0.001"), 200)
         self.assertEqual(service(" upstream_response_time 0.020 request_time 5.000"), 20)
+        self.assertEqual(service(f" upstream_response_time 0.200 msec {EPOCH}.500"), 200)
         self.assertEqual(service(" rt=18.4", requests="r.log#service=:ms"), 18.4)
         require_error(self.errors(NGINX.format(1, 0, "/", 200, " rt=18")), "wrong_value", '"rt"')
 
@@ -188,8 +189,9 @@ class Logs(RecordingCase):
                              [(0, 1), (5000, 9000)])
 
     def test_the_life_of_a_tunnel_is_no_service_time(self):
-        text = NGINX.format(1, 0, "/", 101, " 9.000 9.000") + NGINX.format(1, 1, "/", 200, " 0.020")
-        self.assertEqual([row[1] for row in self.play(text)], [None, 20])
+        for status in 101, 0:  # The second is Traefik's.
+            text = NGINX.format(1, 0, "/", status, " 9.000") + NGINX.format(1, 1, "/", 200, " 0.020")
+            self.assertEqual([row[1] for row in self.play(text)], [None, 20])
 
     def test_a_file_of_mostly_other_lines_is_refused(self):
         errors = self.errors(NGINX.format(1, 0, "/", 200, "") + "one\ntwo\n")

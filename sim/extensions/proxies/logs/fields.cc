@@ -84,7 +84,8 @@ NginxField take_field(std::string_view& rest) {
     if (rest.starts_with(": ")) rest.remove_prefix(2);
     field.value = take_until(rest, ' ');
   }
-  if (!unit_named(rest.substr(0, rest.find(' '))).empty())
+  if (const std::string_view next = rest.substr(0, rest.find(' '));
+      !next.empty() && unit_named(next) == next)
     field.value = {field.value.begin(), take_until(rest, ' ').end()};
   return field;
 }
@@ -160,14 +161,22 @@ bool LineFields::set_further_fields(std::string_view rest) {
   for (int i = 0; i < 2 && rest.starts_with('"'); ++i) take_field(rest);
   std::vector<std::string_view> times;
   std::vector<std::string_view> numbers;
+  bool has_other_time = false;  // Its name is unknown.
   while (!rest.empty()) {
     const auto [name, value] = take_field(rest);
-    const bool is_of_nginx = value.size() > 4 && value.find('.') == value.size() - 4;
+    const bool is_of_nginx =
+        value.size() > 4 && value.find('.') == value.size() - 4 && parse_measured(value, "s");
     if (is_of_nginx && set({end}, value)) continue;  // $msec
     if ((name.empty() || name == "ua") && is_server_address(value)) {
       set({server}, value);
     } else if (!name.empty()) {
-      if (const Field field = field_named(name); field.role != further) set(field, value);
+      const Field field = field_named(name);
+      const bool is_time = is_of_nginx || parse_measured(value);
+      if (is_time && field.role != total && field.role != upstream) {
+        has_other_time = true;
+      } else if (field.role != further) {
+        set(field, value);
+      }
     } else if (parse_measured(value, "ns")) {
       (is_of_nginx || parse_measured(value) ? times : numbers).push_back(value);
     }
@@ -179,6 +188,7 @@ bool LineFields::set_further_fields(std::string_view rest) {
     if (!numbers.front().contains('.')) std::swap(at(start), at(end));
   }
   for (const std::string_view each : times) set({has(total) ? upstream : total, "s"}, each);
+  has_unknown_times_ |= has_other_time && !has(total) && !has(upstream);
   // nginx rounds each of its times on its own.
   has_unknown_times_ |= times.size() > 2 || (times.size() == 2 && at(total).time &&
                                              at(upstream).time > *at(total).time + 10_ms);
