@@ -74,6 +74,10 @@ class Rules(simulator.Case):
             self.fails(self.imported(UPSTREAM.format("", ""), f"--fault freeze --posts {posts}%"),
                        least, most)
 
+    def test_each_call_of_grpc_is_a_post(self):
+        text = UPSTREAM.format("", "").replace("proxy_pass http", "grpc_pass grpc")
+        self.assertEqual(self.config(text)["non_idempotent"], "100%")
+
     def test_envoy_rejects_what_exceeds_its_connections_and_its_queue(self):
         cluster = {"name": "c", "hosts": [{"socket_address": {"address": "10.0.0.1"}}],
                    "circuit_breakers": {"thresholds": [{"max_connections": 2,

@@ -272,7 +272,9 @@ void read_route(const Resources::Route& route, Draft& draft) {
       conditions.push_back("connect");
     if (is_among(word, "5xx gateway-error") || (word == "retriable-status-codes" && lists_503))
       conditions.push_back("status");
-    // The conditions of gRPC look at its own status, which a plain 503 lacks.
+    if (word == "unavailable")
+      draft.note(directive_of(retry_on, "retry_policy.retry_on"), Fate::approximated,
+                 "`unavailable` needs the status of gRPC, which the model's 503s lack");
     constexpr std::string_view of_other_errors =
         "retriable-status-codes retriable-4xx refused-stream cancelled deadline-exceeded internal "
         "resource-exhausted unavailable envoy-ratelimited http3-post-connect-failure";

@@ -392,10 +392,12 @@ class Backend {
                 json_of(draft_.is_patroni ? "primary"
                         : only_connects   ? "connect"
                                           : "status"));
-    if (!draft_.is_patroni && (wants_primary || mentions("/replica /sync /async") ||
-                               std::ranges::any_of(words, [](const std::string& each) {
-                                 return each.contains("role:");
-                               })))
+    if (!draft_.is_patroni &&
+        (wants_primary ||
+         mentions("/replica /sync /synchronous /async /asynchronous /standby-leader "
+                  "/read-only-sync /quorum /read-only-quorum") ||
+         std::ranges::any_of(words,
+                             [](const std::string& each) { return each.contains("role:"); })))
       draft_.ignore(
           option, "option " + option.word(1),
           "these servers have no roles, so all pass; a store and probe_type can model them");

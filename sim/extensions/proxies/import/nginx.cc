@@ -326,7 +326,8 @@ void read_pass(const Pass& pass, Draft& draft) {
     draft.set("retry_on", "[\"connect\"]");
     draft.set("per_try_timeout", "\"600s\"");
   } else if (conditions == nullptr || !std::ranges::contains(conditions->words, "non_idempotent")) {
-    draft.spare_posts();
+    // Each call of gRPC is a POST.
+    pass.module() == "grpc_" ? draft.set("non_idempotent", json_of("100%")) : draft.spare_posts();
   }
   for (const auto& [name, option] : {std::pair{"connect_timeout", "connect_timeout"},
                                      {"read_timeout", "per_try_timeout"},
@@ -486,7 +487,7 @@ void read_nginx(const std::string& file, std::string_view text, std::uint32_t so
       targets.emplace(pass.target, nullptr);
   }
   if (!draft.choose(std::views::keys(targets) | std::ranges::to<Words>(), {source},
-                    "upstream or proxy_pass"))
+                    "upstream, and no proxy_pass without a variable"))
     return;
 
   const Upstream* upstream = targets[draft.result.backend];
