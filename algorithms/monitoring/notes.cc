@@ -110,8 +110,9 @@ class RuleNotes {
 
   // Returns a call whose function needs two samples, and whose range never has them, or null.
   const Expression* lacks_second_sample(const Expression& e) const {
-    constexpr std::string_view functions[] = {"rate",   "irate", "increase",      "delta",
-                                              "idelta", "deriv", "predict_linear"};
+    constexpr std::string_view functions[] = {"rate",           "irate",   "increase",
+                                              "delta",          "idelta",  "deriv",
+                                              "predict_linear", "changes", "resets"};
     if (e.kind == Expression::Kind::function && std::ranges::contains(functions, e.word) &&
         e.operands[0].kind == Expression::Kind::selector && e.operands[0].range <= config_.interval)
       return &e;

@@ -239,8 +239,9 @@ class Parser {
     }
     while (e.word == "label_join" && accept(",")) e.operands.push_back(text());
     if (e.word == "label_replace") e.pattern = pattern(e.operands[4].word);
-    if (takes.contains('t') && !is_label_name(e.operands[takes.find('t')].word))
-      fail("the name of a label in the call that ends");
+    // Any text may name a label since Prometheus 3, but a zero byte parts those of a set.
+    const std::string& name = takes.contains('t') ? e.operands[takes.find('t')].word : e.word;
+    if (name.empty() || name.contains('\0')) fail("the name of a label in the call that ends");
     expect(")");
   }
 

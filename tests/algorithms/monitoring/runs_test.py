@@ -120,6 +120,8 @@ class Runs(Case):
         for rule, code, value in [
                 ({"expr": "request_total > 0"}, "series_not_exported", '"requests_total"'),
                 ({"expr": "errors / calls"}, "series_not_exported", "calls"),
+                ({"expr": "label_replace(changes(up[1s]), 'a.b', 'c', 'job', '.*')"},
+                 "range_too_short", "changes"),
                 ({"expr": "up ^ 0.5"}, "rule_unsupported", "rules.0.expr"),
                 ({"labels": {"a": "{{ $value }}"}}, "template_not_expanded", "$labels")]:
             rules = json.dumps([{"alert": "InstanceDown", "expr": "up", **rule}])
