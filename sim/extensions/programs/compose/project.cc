@@ -109,12 +109,14 @@ class ProjectReader {
     project_.remarks.emplace(at, Remark{directive, fate, {reason}});
   }
 
-  Variables read_variables(const fs::path& file, Position at, Variables earlier = {}) {
+  Variables read_variables(const fs::path& file, Position at, Variables earlier = {},
+                           const Variables& preferred = {}) {
     const FileText content = read_file(file);
     if (content.status != FileStatus::complete)
       throw Problem{ErrorCode::cannot_read, at, visible(file.string()) + ": " + content.why};
     // An error shows no line of the file, which may hold a password.
-    return expander_.read(content.text, problems_.add_source(file.filename()), std::move(earlier));
+    return expander_.read(content.text, problems_.add_source(file.filename()), std::move(earlier),
+                          preferred);
   }
 
   std::string path_of(const std::string& written) const {
@@ -184,17 +186,24 @@ class ProjectReader {
     }
   }
 
-  void read_environment(const Value& v, Service& service) {
-    Variables of_files;
+  // The service's own variables are known by now, and come first.
+  void read_files_of_variables(const Value& v, Service& service) {
+    Variables own, of_files;
+    for (const auto& [name, value] : service.environment) {
+      if (value) own[name] = *value;
+    }
     for (const Value& each : items_of(get(v, "env_file"))) {
       const fs::path file = path_of(text_of(each.is(object) ? get(each, "path") : each));
       if (each.find("format")) remark("env_file.format", get(each, "format"));
       if (std::error_code ignored;
           lower(get(each, "required").text) == "false" && !fs::exists(file, ignored))
         continue;
-      of_files = read_variables(file, each.at, std::move(of_files));
+      of_files = read_variables(file, each.at, std::move(of_files), own);
     }
     service.environment.insert(of_files.begin(), of_files.end());
+  }
+
+  void read_environment(const Value& v, Service& service) {
     const Value& given = get(v, "environment");
     if (given.is(string)) refuse(given, "a list or a mapping");
     for (const Value& each : given.children) {
@@ -210,6 +219,7 @@ class ProjectReader {
       service.environment[name] =
           has_value ? text_of(each).substr(sign + 1) : expander_.value_of(name);
     }
+    read_files_of_variables(v, service);
   }
 
   static void read_host_names(const Value& v, Service& service) {

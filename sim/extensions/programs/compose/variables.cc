@@ -115,7 +115,10 @@ std::string Expander::take_value(std::string_view& text, Position& at, const Var
   return quote == '"' ? expand(value, at, earlier) : value;
 }
 
-Variables Expander::read(std::string_view text, std::uint32_t source, Variables variables) {
+Variables Expander::read(std::string_view text, std::uint32_t source, Variables variables,
+                         const Variables& preferred) {
+  Variables usable = preferred;
+  usable.insert(variables.begin(), variables.end());
   for (Position at{source, 1, 1}; !text.empty(); ++at.line) {
     const std::size_t end = std::min(text.find_first_of("=:#\n"), text.size());
     std::string_view name = without_blanks(text.substr(0, end));
@@ -124,7 +127,8 @@ Variables Expander::read(std::string_view text, std::uint32_t source, Variables 
     text.remove_prefix(end);
     if (text.starts_with('=') || text.starts_with(':')) {
       text.remove_prefix(1);
-      std::string value = take_value(text, at, variables);
+      std::string value = take_value(text, at, usable);
+      if (!preferred.contains(std::string(name))) usable[std::string(name)] = value;
       variables[std::string(name)] = std::move(value);
     } else {
       take_line(text);

@@ -24,9 +24,10 @@ class Expander {
   std::string expand(std::string_view text, Position at, const Variables& further = {});
   // Expands each text of a tree, but no key.
   void expand_all(Value& tree);
-  // Reads a file of lines NAME=VALUE, whose values may use those before it. Adds them to those of
-  // the earlier files.
-  Variables read(std::string_view text, std::uint32_t source, Variables variables = {});
+  // Reads a file of lines NAME=VALUE, and adds them to `variables`, which its values may use. For
+  // that use, the `preferred` ones come first.
+  Variables read(std::string_view text, std::uint32_t source, Variables variables = {},
+                 const Variables& preferred = {});
   void add_defaults(Variables values) { values_.merge(values); }
 
   std::optional<std::string> value_of(const std::string& name) const;

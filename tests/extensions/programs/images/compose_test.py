@@ -69,9 +69,9 @@ def test_what_a_scenario_lacks_is_refused_until_it_is_accepted(keys, name):
 def test_a_file_of_variables_sees_the_earlier_ones():
     save("images.tar", {"app:1": ([TEMPLATE], DEFAULTS)})
     pathlib.Path("a.env").write_text("MODE=on\n")
-    pathlib.Path("b.env").write_text("USED=${MODE:-off}\n")
-    write({"a": {"image": "app:1", "env_file": ["a.env", "b.env"]}})
-    assert imported()["nodes"]["a"]["environment"] == {"MODE": "on", "USED": "on"}
+    pathlib.Path("b.env").write_text("S=file\nUSED=${MODE:-off}-$S\n")
+    write({"a": {"image": "app:1", "env_file": ["a.env", "b.env"], "environment": {"S": "own"}}})
+    assert imported()["nodes"]["a"]["environment"] == {"MODE": "on", "S": "own", "USED": "on-own"}
 
 
 def test_a_command_that_compose_would_cut_or_ballast_rewrite_is_refused():
