@@ -379,10 +379,11 @@ class WireClient final : public DivertedClient {
       if (!message) return std::nullopt;
       if (!message->error.empty()) return Reply{"no HTTP: " + message->error, true, false};
       // RFC 9110, 15.3.3: after a 202, the work may happen later or never. RFC 4918, 11.1: a 207
-      // may hold failures.
+      // may hold failures. No check reads the effect of a job or a custom operation.
       const Operation operation = connection.end.header.request.command.operation;
       const bool is_open = (message->status == 202 || message->status == 207) &&
-                           operation != Operation::read && operation != Operation::work;
+                           operation != Operation::read && operation != Operation::work &&
+                           !is_custom(operation);
       return Reply{std::to_string(message->status) + ' ' + message->body,
                    message->status / 100 != 2 || is_open, message->keeps_alive, is_open};
     }

@@ -18,6 +18,14 @@ class Http(ServerCase):
         self.play(store(accepted), 2, workload=SCRIPT)
         self.assertEqual(self.ends(), [("write", "info"), ("read", "ok")])
 
+    def test_an_accepted_custom_operation_is_answered(self):
+        scenario = store(r"'202 Later\r\n\r\n'")
+        scenario["nodes"]["s"]["client"] = {"protocol": "http", "port": 80,
+                                            "operations": {"submit": {"send": "POST /jobs"}}}
+        submit = {"at": "1s", "custom": {"operation": "submit"}}
+        self.play(scenario, 0, workload={"script": [submit]})
+        self.assertEqual(self.ends(), [("submit", "ok")])
+
     def test_the_host_has_the_port_unless_that_is_80(self):
         answer = f"(print(words[words.index('host:') + 1]) or {USUAL})"
         for port, host in (80, "n1"), (8080, "n1:8080"):
