@@ -105,6 +105,14 @@ def test_a_crash_behind_busybox_or_an_init_is_the_end_of_the_server(shell):
     assert summary["violations"][0]["property"] == "server_ended"
 
 
+def test_a_stop_signals_only_the_first_process():
+    image()
+    text = """sh -c 'trap "echo child" TERM; sleep 9 & wait' &
+              trap 'echo first; sleep 1; exit' TERM; wait"""
+    play({"app": script(text)}, faults=[{"at": "1s", "stop": 1}])
+    assert log() == ["first"]
+
+
 def test_a_node_ends_with_its_first_process_as_a_container_does():
     image()
     play({"job": {"image": "image.tar", "server": "sh -c 'sleep 999 &'", "runs_once": True},

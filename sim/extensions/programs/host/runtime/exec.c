@@ -141,7 +141,7 @@ static long prepare_command(const char* name, char** arguments, char** environme
 static long load_command(void) {
   set_program(&command.file);
   name_program(command.name);
-  note_program(command.file.guest.chars, command.arguments[0]);
+  note_program(command.file.guest.chars, command.arguments);
   return load_program(visible_file(&command.file), command.arguments, command.environment);
 }
 

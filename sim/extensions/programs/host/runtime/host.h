@@ -251,7 +251,7 @@ void release_parent(void);
 // These tell whether the caller is the server itself, whose crash ends the node.
 void note_listening(void);
 const char* last_name_of(const char* path);
-void note_program(const char* path, const char* first_argument);
+void note_program(const char* path, char** arguments);
 bool is_tee(void);
 // These serve runner_detach and runner_kill_session.
 long detach_from_server(void);

@@ -95,13 +95,15 @@ ProcessEntry entry_in_slot(int slot) { return entry_of(first + slot); }
 
 // --- Turns ---------------------------------------------------------------------------------------
 
-// Every process gets the signal, as under systemd, so it also reaches a server behind a script.
+// Every process gets the signal, as under systemd, so it also reaches a server behind a script. As
+// in Docker, only the first process of an image gets it, which may be an init that passes it on.
 static void terminate_family(void) {
   family.is_terminated = true;
   const SignalCause from_init = {SI_USER, init_id, 0};
   if (family.forks == 0) return send_signal_for(from_init, NULL, SIGTERM);
   for (Process* each = first; each < first + family.count; ++each) {
-    if (each->is_alive) signal_process(each->id, SIGTERM, from_init);
+    if (each->is_alive && (each == first || !has_image))
+      signal_process(each->id, SIGTERM, from_init);
   }
 }
 
@@ -341,11 +343,11 @@ const char* last_name_of(const char* path) {
 }
 
 // An init of containers counts as a shell, because it starts nothing again either.
-void note_program(const char* path, const char* first_argument) {
+void note_program(const char* path, char** arguments) {
   static const char* const shells[] = {"sh",  "ash",  "dash",        "bash",     "ksh",
                                        "zsh", "tini", "tini-static", "dumb-init"};
   const char* name = last_name_of(path);
-  if (compare(name, "busybox") == 0 && first_argument != NULL) name = last_name_of(first_argument);
+  while (compare(name, "busybox") == 0 && *arguments != NULL) name = last_name_of(*arguments++);
   self->is_shell = false;
   for (size_t i = 0; i < COUNT(shells); ++i) self->is_shell |= compare(name, shells[i]) == 0;
   self->is_tee = compare(name, "tee") == 0;
