@@ -18,16 +18,16 @@ unsigned _ZNSt13random_device9_M_getvalEv(void) {
 }
 
 // A C library would hold back the lines that a server writes to a pipe, as to tee. Only a process
-// that listens writes each line at once: a filter would then get SIGPIPE from `head`.
+// that listens writes at once: a filter would then get SIGPIPE from `head`.
 int listen(int socket, int backlog) {
-  enum { line_buffered = 1 };
+  enum { unbuffered = 2 };
   extern unsigned long getauxval(unsigned long type) __attribute__((weak));
   extern int setvbuf(void* file, char* buffer, int mode, unsigned long size) __attribute__((weak));
   extern int fflush(void* file) __attribute__((weak));
   extern void* stdout __attribute__((weak));
   if (getauxval != 0 && getauxval(auxiliary_output_is_piped) == 1) {
-    setvbuf(stdout, 0, line_buffered, 0);
     fflush(stdout);
+    setvbuf(stdout, 0, unbuffered, 0);
   }
   return as_in_c(system_call(SYS_listen, socket, backlog, 0));
 }
