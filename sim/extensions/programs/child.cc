@@ -13,6 +13,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <optional>
 #include <span>
 #include <system_error>
@@ -25,6 +26,7 @@
 #include "sim/extensions/programs/answer_timer.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/consent.h"
+#include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/last_words.h"
 
 namespace ballast::external {
@@ -48,9 +50,9 @@ std::vector<char*> pointers_to(std::vector<std::string>& texts) {
 }
 
 // Starts a process in a group; group 0 is a new one. A stream of -1 is closed.
-int spawn(std::vector<std::string> words, std::vector<std::string> environment,
-          const std::string& directory, std::array<int, 3> streams, int group,
-          std::span<const int> inherited = {}) {
+int spawn(const std::string& file, std::vector<std::string> words,
+          std::vector<std::string> environment, const std::string& directory,
+          std::array<int, 3> streams, int group, std::span<const int> inherited = {}) {
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
   for (int target = 0; const int stream : streams) {
@@ -72,7 +74,7 @@ int spawn(std::vector<std::string> words, std::vector<std::string> environment,
   posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
   posix_spawnattr_setpgroup(&attributes, group);
   pid_t process = 0;
-  const int error = posix_spawnp(&process, words[0].c_str(), &actions, &attributes,
+  const int error = posix_spawnp(&process, file.c_str(), &actions, &attributes,
                                  pointers_to(words).data(), pointers_to(environment).data());
   posix_spawnattr_destroy(&attributes);
   posix_spawn_file_actions_destroy(&actions);
@@ -201,6 +203,20 @@ void Child::open_pipe(Descriptor& reading, Descriptor& writing) {
   writing.reset(ends[1]);
 }
 
+const std::string& search_path_of(const Launch& launch) {
+  return launch.search_path.empty() ? users_search_path() : launch.search_path;
+}
+
+std::string located(const std::string& word, const Launch& launch) {
+  for (std::string_view rest = search_path_of(launch); !word.contains('/') && !rest.empty();) {
+    const std::string file = formatted("{}/{}", take_until(rest, ':'), word);
+    const std::filesystem::path real = std::filesystem::path(launch.directory) / file;
+    if (std::error_code ignored; is_regular_file(real, ignored) && access(real.c_str(), X_OK) == 0)
+      return file;
+  }
+  return word;
+}
+
 Child::Child(const Launch& launch, const ChildOptions& options) : timeout_(launch.timeout) {
   require_consent(launch);
   const std::vector<std::string> words =
@@ -211,6 +227,8 @@ Child::Child(const Launch& launch, const ChildOptions& options) : timeout_(launc
     add_variable(environment, name + "=" + value);
   // Python otherwise orders a set of strings differently in each process.
   add_variable(environment, "PYTHONHASHSEED=0");
+  if (launch.server.empty() && !launch.search_path.empty())
+    add_variable(environment, "PATH=" + launch.search_path);
   for (const std::string_view name : usual_environment) {
     if (launch.image.empty()) pass_on_variable(environment, std::string(name));
   }
@@ -227,10 +245,10 @@ Child::Child(const Launch& launch, const ChildOptions& options) : timeout_(launc
   open_pipe(stdout_, out);
   open_pipe(stderr_, errors);
   fcntl(stdin_.get(), F_SETFL, O_NONBLOCK);
-  guard_ = spawn({"/bin/sh", "-c", guard_script, "guard", options.scratch}, {}, "/",
+  guard_ = spawn("/bin/sh", {"/bin/sh", "-c", guard_script, "guard", options.scratch}, {}, "/",
                  {guarded.get(), -1, -1}, 0);
   try {
-    program_ = spawn(words, std::move(environment),
+    program_ = spawn(located(words[0], launch), words, std::move(environment),
                      options.directory.empty() ? launch.directory : options.directory,
                      {stdin_reader_.get(), out.get(), errors.get()}, guard_, options.inherited);
   } catch (const ProgramError&) {

@@ -79,12 +79,7 @@ std::vector<std::string> files_of_command(const Launch& launch) {
   const std::vector<std::string> words = words_of(launch.command);
   for (const std::string& word : words) add_if_file(word);
   if (!launch.server.empty()) return files;  // The first start shows which programs a server runs.
-  const char* path = std::getenv("PATH");
-  for (std::string_view rest = path == nullptr ? "" : path; files.empty() && !rest.empty();) {
-    const std::string_view folder = rest.substr(0, rest.find(':'));
-    rest.remove_prefix(std::min(folder.size() + 1, rest.size()));
-    add_if_file(std::filesystem::path(folder) / words[0]);
-  }
+  if (files.empty()) add_if_file(located(words[0], launch));
   return files;
 }
 

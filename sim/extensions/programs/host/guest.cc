@@ -201,7 +201,7 @@ Command first_command(const Launch& launch, const std::vector<std::string>& word
   Command command{launch.directory, words[0], words};
   for (const auto& [name, value] : launch.final_variables())
     command.variables.push_back(name + "=" + value);
-  if (!launch.search_path.empty()) command.usual_path = launch.search_path;
+  command.usual_path = search_path_of(launch);
   return command;
 }
 

@@ -303,14 +303,15 @@ std::string trial_json(const Scenario& scenario) {
   w.begin_object();
   for (const NodeGroup& group : scenario.groups) {
     const Settings* settings = settings_of(group.config);
-    if (settings == nullptr || settings->trial_digest == 0) continue;
+    if (settings == nullptr) continue;
+    const Launch& launch = settings->program->launch();
+    if (!launch.server.empty() && settings->trial_digest == 0) continue;
     w.key(group.name).begin_object().member("digest", to_hex(settings->trial_digest));
-    const std::string& recorded = settings->program->launch().search_path;
-    const std::string& search_path = recorded.empty() ? users_search_path() : recorded;
-    if (const Image* image = Image::of(settings->program->launch()))
-      w.member("image", image->digest());
-    w.member("search_path", search_path);
-    write_json(w.key("used_folders"), folders_with(settings->trial_programs, search_path));
+    if (const Image* image = Image::of(launch)) w.member("image", image->digest());
+    w.member("search_path", search_path_of(launch));
+    std::set<std::string> programs = settings->trial_programs;
+    if (launch.server.empty()) programs.insert(located(words_of(launch.command)[0], launch));
+    write_json(w.key("used_folders"), folders_with(programs, search_path_of(launch)));
     write_json(w.key("survived_gaps"),
                std::vector(settings->survived_gaps.begin(), settings->survived_gaps.end()));
     w.end_object();

@@ -25,7 +25,8 @@ class Lines(ServerCase):
         for group in (server(printing, server=f"{BUFFERING_PYTHON} main.py"),
                       server(printing, server=f'sh -c "{BUFFERING_PYTHON} main.py | cat"'),
                       shell("sleep 1", "{ echo PANIC; sleep 99; } | grep PANIC"),
-                      server("import ctypes; ctypes.CDLL(None).puts(b'PANIC')",
+                      server("import ctypes; c = ctypes.CDLL(None); c.puts(b'up'); c.fflush(None)\n"
+                             "own.listen(); c.puts(b'PANIC')",
                              server=f'sh -c "{BUFFERING_PYTHON} -E main.py | tee copy"')):
             self.play(alone(group | {"never_logs": {"panic": "PANIC"}}), 1)
 
@@ -89,6 +90,18 @@ class Clocks(ServerCase):
 
 
 class Names(ServerCase):
+    def test_a_replay_finds_a_node_in_the_path_of_the_run(self):
+        node = self.folder / "mine/node"
+        node.parent.mkdir()
+        node.write_text(f"#!/bin/sh\nexec {PYTHON} {self.folder}/node.py\n")
+        node.chmod(0o755)
+        (self.folder / "node.py").write_text(
+            "import sys\nfor line in sys.stdin:\n"
+            """    print('{"protocol": 1, "name": "n"}' if 'hello' in line else '{}')\n""")
+        with mock.patch.dict(os.environ, PATH=f"{node.parent}:/usr/bin:/bin"):
+            self.play(alone({"program": "node"}), 2)
+        self.ballast("replay", "out", "--allow-programs")
+
     def test_a_replay_has_the_path_of_the_run(self):
         group = shell("sleep 1; echo $PATH; echo PANIC", never_logs={"panic": "PANIC"})
         for name in "mine", "gone":
