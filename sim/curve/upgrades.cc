@@ -42,6 +42,12 @@ void double_option(Value& value, std::string_view path) {
   }
 }
 
+void double_timeout(Value* options) {
+  Value* const timeout = options != nullptr ? options->find("timeout") : nullptr;
+  if (const auto time = timeout != nullptr ? parse_duration(timeout->text).value : std::nullopt)
+    timeout->text = to_text(*time * 2);
+}
+
 // The parts of a type are the elements of a list, or the forms that a value may have.
 void find_limits(const TypeInfo& type, const std::string& prefix, std::vector<std::string>& paths) {
   for (const TypeInfo& part : type.parts) find_limits(part, prefix, paths);
@@ -85,15 +91,27 @@ class UpgradeList {
         double_option(group, "variants.config." + path);
       });
     }
+    if (may_end_at_timeout())
+      add("timeout", groups, [](Value& group) { double_timeout(group.find("config")); });
     // A job model has costs of its own, so more servers stand for faster ones. Faults name nodes by
     // their numbers, which would move.
     if (!like.traits().job_model.empty() && scenario_.faults.empty())
       add("count", groups, [](Value& group) { double_option(group, "count"); });
   }
 
+  void add_timeout_of_clients() {
+    if (!may_end_at_timeout()) return;
+    Value tree = tree_;
+    double_timeout(tree.find("workload"));
+    keep("timeout", {"client"}, tree);
+  }
+
   std::vector<Upgrade> upgrades;
 
  private:
+  // Requests fail at the limit, although no resource is full.
+  bool may_end_at_timeout() const { return limit_.failed > 0 && !limit_.has_full_resource(); }
+
   bool is_idle(std::size_t g, Resource resource) const {
     const NodeGroup& group = scenario_.groups[g];
     const std::uint64_t share =
@@ -105,10 +123,14 @@ class UpgradeList {
     return share < idle_share && !has_flushes;
   }
 
-  // Leaves out a change that changes nothing, or that takes an option beyond its range.
   void add(const std::string& what, const std::vector<std::string>& groups, const auto& change) {
     Value tree = tree_;
     for (const std::string& name : groups) change(*tree.find("nodes")->find(name));
+    keep(what, groups, tree);
+  }
+
+  // Leaves out a change that changes nothing, or that takes an option beyond its range.
+  void keep(const std::string& what, const std::vector<std::string>& groups, const Value& tree) {
     if (to_json(tree) == to_json(tree_)) return;
     Problems ignored;
     if (auto scenario = read_scenario(tree, ignored))
@@ -143,6 +165,7 @@ std::vector<Upgrade> upgrades_of(const Scenario& scenario, const CurvePoint& lim
       list.add_all(all);
     }
   }
+  if (size == UpgradeSize::smallest) list.add_timeout_of_clients();
   return std::move(list.upgrades);
 }
 

@@ -77,6 +77,12 @@ class Curve(simulator.Case):
             self.curve(RAFT, **more)
             self.require_bottleneck(named)
 
+    def test_a_timeout_that_sets_the_capacity_is_among_the_gains(self):
+        self.curve({"nodes": {"e": {"algorithm": "endpoint", "config": {"service": "2s"}}},
+                    "workload": {}})
+        self.assertIn(["client"], [each["groups"] for each in self.summary()["lines"][0]["gains"]
+                                   if each["percent"] > 0])
+
     def test_the_bottleneck_is_the_smallest_thing_that_helps(self):
         def gains(*services):
             nodes = {f"t{i}": {"algorithm": "endpoint", "config": {
