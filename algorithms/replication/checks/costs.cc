@@ -9,6 +9,7 @@
 #include "algorithms/replication/checks/stores.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
+#include "sim/measure/metric.h"
 #include "sim/protocol/checking/meter.h"
 #include "sim/protocol/checking/per_node.h"
 
@@ -56,11 +57,15 @@ class CostMeter final : public Meter {
     has_deletes_ |= invoked.operation == Operation::delete_;
   }
   void on(const Returned& returned, const StatedFact& heard) {
-    if (returned.outcome != Completion::ok) return;
     const Open& open = open_[session_of(returned.request)];
     if (open.call.operation == Operation::work)
       return;  // A job goes to a service before the store.
-    if (open.call.operation == Operation::read) {
+    const bool is_read = open.call.operation == Operation::read;
+    if (returned.outcome != Completion::ok) {
+      ++(is_read ? failed_reads_ : failed_writes_);
+      return;
+    }
+    if (is_read) {
       reads_.push_back(heard.at - open.at);
       stale_ += is_stale(returned.value, open);
       return;
@@ -75,8 +80,10 @@ class CostMeter final : public Meter {
   }
 
   void report(MetricValues& out, Time) override {
-    if (!writes_.empty()) out.set(metric::write_latency, median(writes_));
-    if (!reads_.empty()) out.set(metric::read_latency, median(reads_));
+    if (writes_.size() + failed_writes_ > 0)
+      out.set(metric::write_latency, median(writes_, failed_writes_));
+    if (reads_.size() + failed_reads_ > 0)
+      out.set(metric::read_latency, median(reads_, failed_reads_));
     out.set(metric::messages, messages_, reads_.size() + writes_.size());
     out.set(metric::stale_reads, stale_, reads_.size());
   }
@@ -113,9 +120,11 @@ class CostMeter final : public Meter {
     return found != writes_of_.end() && found->second.unanswered == 0 && found->second.last_end &&
            found->second.last_end <= read.last_write;
   }
-  static Duration median(std::vector<Duration>& all) {
-    std::stable_sort(all.begin(), all.end());
-    return all[all.size() / 2];
+  // A failure ranks above every success.
+  static Duration median(std::vector<Duration>& successes, std::size_t failures) {
+    std::stable_sort(successes.begin(), successes.end());
+    const std::size_t middle = (successes.size() + failures) / 2;
+    return middle < successes.size() ? successes[middle] : Duration{failed_latency};
   }
 
   PerNode<std::uint8_t> on_data_path_;
@@ -124,6 +133,8 @@ class CostMeter final : public Meter {
   std::map<std::pair<std::uint64_t, std::int64_t>, Writes> writes_of_;
   std::vector<Duration> reads_;
   std::vector<Duration> writes_;
+  std::size_t failed_reads_ = 0;
+  std::size_t failed_writes_ = 0;
   std::uint64_t messages_ = 0;
   std::uint64_t stale_ = 0;
   bool has_deletes_ = false;

@@ -9,7 +9,9 @@ namespace ballast {
 ClientMetrics::ClientMetrics(const Scenario& scenario, bool splits_at_faults)
     : scenario_(&scenario) {
   const AvailabilityTally availability = empty_availability(scenario);
-  tallies_ = {{{}, availability}, {{.has_only_writes = true}, availability}};
+  RequestSelection writes = selection_of("", scenario);
+  writes.has_only_writes = true;
+  tallies_ = {{{}, availability}, {writes, availability}};
   if (scenario.measured_from() > Time{}) {
     tally_by_selection_[""] = tallies_.size();
     tallies_.emplace_back(selection_of("", scenario), availability);

@@ -21,8 +21,8 @@ class ClientMetrics {
   void give_up(const ClientOperation& op, Time now, RequestTally::Guess guess);
 
   const RequestTally& all() const { return tallies_[0]; }
+  // These two have the requests after the warm-up; see Workload::measure_from.
   const RequestTally& writes() const { return tallies_[1]; }
-  // The requests after the warm-up; see Workload::measure_from.
   const RequestTally& measured() const { return tallies_[tally_by_selection_.at("")]; }
   // REQUIRES a metric without a selection, or one of Scenario::asked_metrics.
   const RequestTally& of(const Metric& metric) const {

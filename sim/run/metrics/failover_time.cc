@@ -11,18 +11,11 @@ constexpr MetricInfo failover_time_metric{
     .name = "failover_time",
     .unit = MetricUnit::duration,
     .summary =
-        "The longest time without a leader, or write_outage if that is longer, both from the first "
-        "election on. Without writes, longest_outage takes that place. "
-        "A leader is lost when it crashes, freezes, steps down or cannot reach a "
+        "The longest time without a leader, or write_outage if that is longer; without writes, "
+        "longest_outage takes that place. A leader is lost when it crashes, freezes, steps down or "
+        "cannot reach a "
         "quorum.",
     .shown = MetricShown::after_trouble};
-
-// REQUIRES that the service has had a leader.
-Time first_election(const MeasuredRun& run) {
-  return std::ranges::find_if(run.observer.leaders().tenures(),
-                              [&](const Tenure& each) { return run.service.has_node(each.node); })
-      ->from;
-}
 
 // `leaders` are those of the run or of its copy. A failover that begins after the run is left out.
 MetricValue time_without_leader(const MeasuredRun& run, const LeaderTimeline& leaders, Time now) {
@@ -40,7 +33,7 @@ MetricValue time_without_leader(const MeasuredRun& run, const LeaderTimeline& le
 
 // A workload without writes has only its other requests to show whether the leader serves.
 const RequestTally& witnesses(const ClientMetrics& requests) {
-  return requests.writes().begun() > 0 ? requests.writes() : requests.all();
+  return requests.writes().begun() > 0 ? requests.writes() : requests.measured();
 }
 
 // If either is only a lower limit, so is the result.
@@ -56,7 +49,7 @@ class FailoverTime final : public RunMetric {
   MetricValue value(const MeasuredRun& run) const override {
     if (!run.service.has_had_leader()) return no_leader_observed();
     return longer_of(time_without_leader(run, run.observer.leaders(), run.world.now()),
-                     longest_outage(run, witnesses(run.requests), first_election(run)));
+                     longest_outage(run, witnesses(run.requests)));
   }
 
   MetricValue follow(const MeasuredRun& run, Continuation& copy,
@@ -68,9 +61,8 @@ class FailoverTime final : public RunMetric {
     while (!leaderless().is_exact() && leaderless().value <= bound.bound &&
            copy.step_towards(bound.as_duration()))
       continue;
-    const MetricValue write_outage =
-        longest_outage(run, witnesses(copy.simulation().observer.metrics()), copy,
-                       bound.as_duration(), first_election(run));
+    const MetricValue write_outage = longest_outage(
+        run, witnesses(copy.simulation().observer.metrics()), copy, bound.as_duration());
     return longer_of(leaderless(), write_outage);
   }
 

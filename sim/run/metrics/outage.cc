@@ -8,20 +8,8 @@
 namespace ballast {
 namespace {
 
-Duration downtime_since(Time since, const Outage& outage) {
-  return std::max(outage.downtime() - std::max(since - outage.from, Duration{}), Duration{});
-}
-
-// `since` shortens only the outage before the first success.
-std::optional<Duration> longest_downtime(const MeasuredRun& run, const RequestTally& requests,
-                                         Time since) {
-  const OutageTracker& outages = requests.outages_within_duration();
-  const std::optional<Outage> longest = outages.longest(run.world.now());
-  if (!longest) return std::nullopt;
-  if (!longest->is_first) return longest->downtime();
-  return std::max(
-      downtime_since(since, *longest),
-      outages.longest_after_first_success(run.world.now()).value_or(Outage{}).downtime());
+std::optional<Duration> longest_downtime(const MeasuredRun& run, const RequestTally& requests) {
+  return requests.outages_within_duration().longest(run.world.now()).transform(&Outage::downtime);
 }
 
 MetricValue outlasting_workload(Duration length) {
@@ -80,8 +68,8 @@ const RegisterMetric<WriteOutage> write_outage_metric(
 
 }  // namespace
 
-MetricValue longest_outage(const MeasuredRun& run, const RequestTally& requests, Time since) {
-  if (const std::optional<Duration> length = longest_downtime(run, requests, since))
+MetricValue longest_outage(const MeasuredRun& run, const RequestTally& requests) {
+  if (const std::optional<Duration> length = longest_downtime(run, requests))
     return requests.is_down() ? unfinished_outage(*length) : MetricValue::exact(*length);
   if (!requests.selection().has_only_writes) return no_requests();
   return MetricValue{}.because("no_writes", "no operation changed data",
@@ -89,17 +77,15 @@ MetricValue longest_outage(const MeasuredRun& run, const RequestTally& requests,
 }
 
 MetricValue longest_outage(const MeasuredRun& run, const RequestTally& requests, Continuation& copy,
-                           Duration bound, Time since) {
-  const std::optional<Duration> within_run = longest_downtime(run, requests, since);
-  if (!within_run) return longest_outage(run, requests, since);
+                           Duration bound) {
+  const std::optional<Duration> within_run = longest_downtime(run, requests);
+  if (!within_run) return longest_outage(run, requests);
   const auto last = [&] {
     return requests.final_outage(copy.now(), run.scenario.workload->may_be_over(copy.now()));
   };
-  const auto last_length = [&] {
-    return downtime_since(last().outage.is_first ? since : Time{}, last().outage);
-  };
-  while (!last().has_ended && last_length() <= bound && copy.step_towards(bound)) continue;
-  const Duration length = std::max(*within_run, last_length());
+  while (!last().has_ended && last().outage.downtime() <= bound && copy.step_towards(bound))
+    continue;
+  const Duration length = std::max(*within_run, last().outage.downtime());
   if (!last().has_ended) return unfinished_outage(length);
   return last().outlasts_workload ? outlasting_workload(length) : MetricValue::exact(length);
 }

@@ -5,11 +5,11 @@
 
 namespace ballast {
 
-// Both return the longest downtime of these requests from `since` on, and nothing if there were no
+// Both return the longest downtime of these requests, and nothing if there were no
 // requests. The second takes a tally of the copy, and follows an outage that is under way until it
 // ends or exceeds the bound.
-MetricValue longest_outage(const MeasuredRun& run, const RequestTally& requests, Time since = {});
+MetricValue longest_outage(const MeasuredRun& run, const RequestTally& requests);
 MetricValue longest_outage(const MeasuredRun& run, const RequestTally& requests, Continuation& copy,
-                           Duration bound, Time since = {});
+                           Duration bound);
 
 }  // namespace ballast

@@ -1,0 +1,50 @@
+"""Metrics follow their definitions also where a run begins badly, or a proxy stands between."""
+import json
+
+import pytest
+
+import simulator
+
+pytestmark = pytest.mark.gate
+
+SECOND = 10**9
+RAFT = {"nodes": {"db": {"count": 3, "algorithm": "raft"}},
+        "workload": {"arrivals": {"poisson": "100/s"}}}
+
+
+def answer(folder, scenario, *options, code=0):
+    (folder / "s.json").write_text(json.dumps(scenario))
+    done = simulator.ballast("run", "s.json", "--trace", "none", "--json", *options, code=code)
+    return json.loads(done.stdout)
+
+
+@pytest.mark.needs("raft")
+def test_a_fault_that_delays_the_first_election_counts_in_the_failover_time(folder):
+    split = {"at": "100ms", "for": "4s", "partition": [[1], [2], [3]]}
+    metrics = answer(folder, RAFT | {"faults": [split]}, "--metrics", "write_outage")["metrics"]
+    assert metrics["failover_time_ns"] == metrics["write_outage_ns"] > 3.5 * SECOND
+
+
+@pytest.mark.needs("raft")
+def test_the_outage_of_writes_leaves_out_the_warm_up(folder):
+    scenario = RAFT | {"faults": [{"at": "3s", "for": "2s", "pause": "all"}]}
+    answer(folder, scenario, "--require", "write_outage<1s", code=3)
+    answer(folder, scenario, "--require", "write_outage<1s", "--set", "workload.measure_from=7s")
+
+
+@pytest.mark.needs("replication")
+def test_the_median_of_writes_ranks_failures_last(folder):
+    scenario = {"nodes": {"s": {"count": 3, "algorithm": "quorum_store"}},
+                "workload": {"arrivals": {"poisson": "100/s"}, "timeout": "200ms"},
+                "faults": [{"at": "2s", "for": "7s", "crash": [1, 2]}]}
+    answer(folder, scenario, "--require", "write_latency<1s", code=3)
+
+
+@pytest.mark.needs("balancing")
+def test_a_timeout_names_the_server_behind_the_balancer(folder):
+    scenario = {"nodes": {"lb": {"algorithm": "balancer", "members": ["web"],
+                                 "config": {"timeout": "60s"}},
+                          "web": {"count": 2, "algorithm": "endpoint"}},
+                "workload": {"arrivals": {"poisson": "20/s"}, "retry_after": None},
+                "faults": [{"at": "1s", "slow_node": {"nodes": "n3", "factor": 1000}}]}
+    assert {row["peer"] for row in answer(folder, scenario)["failures"]} == {"web"}
