@@ -180,10 +180,10 @@ std::string span_text(const CellSpec& cell) {
   return formatted("the time after the warm-up, from {} to {}", from, cell.length);
 }
 
-ResultRow span_columns(const CellSpec& cell) {
+ResultRow span_columns(const CellSpec& cell, const CellTotals& totals) {
   const std::string span =
       to_text(cell.warmup.value_or(cell.measure_from)) + ".." + to_text(cell.length);
-  return {{"steady", cell.warmup.has_value()},
+  return {{"steady", cell.warmup.has_value() && totals.metrics.steadiness.is_settled()},
           {"span", cell.profile.empty() ? span : ResultCell()}};
 }
 

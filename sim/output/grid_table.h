@@ -8,6 +8,7 @@
 
 #include "sim/measure/metric.h"
 #include "sim/output/result.h"
+#include "sim/trials/cell.h"
 #include "sim/trials/cell_plan.h"
 
 namespace ballast {
@@ -51,6 +52,6 @@ std::string grid_label(std::span<const std::string> axes, std::span<const std::s
 // Says what the figures of a cell describe: "the time after the warm-up, from 10 s to 40 s".
 std::string span_text(const CellSpec& cell);
 // Files have that in the columns "steady" and "span".
-ResultRow span_columns(const CellSpec& cell);
+ResultRow span_columns(const CellSpec& cell, const CellTotals& totals);
 
 }  // namespace ballast

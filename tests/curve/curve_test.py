@@ -77,6 +77,18 @@ class Curve(simulator.Case):
             self.curve(RAFT, **more)
             self.require_bottleneck(named)
 
+    def test_a_line_whose_faults_cost_more_requests_does_not_win(self):
+        def endpoint(service, *faults):
+            return json.dumps({"nodes": {"e": {"algorithm": "endpoint",
+                                               "config": {"service": service}}},
+                               "workload": {"arrivals": {"periodic": "20/s"}}, "faults": faults})
+
+        (self.folder / "good.json").write_text(endpoint("10ms"))
+        (self.folder / "bad.json").write_text(
+            endpoint("4ms", {"at": "0s", "fail_requests": {"nodes": "e", "share": 0.3}}))
+        self.command("curve good.json bad.json --objective p50=100ms --no-plot --no-bottleneck "
+                     "--requests 500", 0, "No line wins")
+
     def test_a_timeout_that_sets_the_capacity_is_among_the_gains(self):
         self.curve({"nodes": {"e": {"algorithm": "endpoint", "config": {"service": "2s"}}},
                     "workload": {}})

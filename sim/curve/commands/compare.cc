@@ -155,7 +155,8 @@ SeedList seeds_for(const Arguments& arguments, std::uint64_t usual, const Compar
   return seeds;
 }
 
-void describe_method(const ComparisonSetup& setup, Result& result) {
+void describe_method(const ComparisonSetup& setup, std::span<const CellTotals> totals,
+                     Result& result) {
   const CellSpec& first = setup.grid.plans.front().spec;
   const auto has_same_span = [&](const CellPlan& each) { return each.spec.length == first.length; };
   result.title = first.name;
@@ -167,7 +168,8 @@ void describe_method(const ComparisonSetup& setup, Result& result) {
   result.data.push_back({"seeds", setup.seeds.text()});
   std::vector<ResultRow>& values = result.tables.front().rows;
   for (std::size_t v = 0; v < values.size(); ++v)
-    std::ranges::move(span_columns(setup.grid.plans[v].spec), std::back_inserter(values[v]));
+    std::ranges::move(span_columns(setup.grid.plans[v].spec, totals[v]),
+                      std::back_inserter(values[v]));
 }
 
 // Compares the values of one axis in all metrics.
@@ -178,7 +180,7 @@ ExitCode compare_values(const ComparisonSetup& setup, Trials& trials, Result& re
   std::size_t best = 0;
   std::tie(result, best) = comparison_result(grid.axes.front(), compared, setup.asked);
   if (grid.has_real) result.headline = agreement(grid.axes.front(), compared);
-  describe_method(setup, result);
+  describe_method(setup, compared.variants, result);
   note_reordering(grid, trials, result);
   warn_of_scenarios(grid, compared.variants, result);
   ExitCode code = ExitCode::held;
@@ -209,9 +211,9 @@ ExitCode choose_setting(const ComparisonSetup& setup, const ChoiceQuestion& ques
                         Trials& trials, Result& result) {
   const Choice choice = choose(setup.grid.plans, question, setup.seeds, trials);
   result = choice_result(setup.grid, question, choice);
-  describe_method(setup, result);
   std::vector<CellTotals> totals;
   for (const Choice::Setting& each : choice.settings) totals.push_back(each.first.variants[0]);
+  describe_method(setup, totals, result);
   warn_of_scenarios(setup.grid, totals, result);
   ExitCode code = choice.chosen || choice.closest ? ExitCode::held : ExitCode::inconclusive;
   for (std::size_t v = 0; v < totals.size(); ++v) {

@@ -127,7 +127,7 @@ ResultRow value_row(const Frontier::Value& value, std::span<const Metric> metric
     row.push_back({metrics[k].key(), k < shown ? metrics[k].name : "",
                    estimate_cell(metrics[k].unit, totals.metrics.estimate(metrics, k))});
   }
-  std::ranges::move(span_columns(value.spec), std::back_inserter(row));
+  std::ranges::move(span_columns(value.spec, totals), std::back_inserter(row));
   row.push_back({"", "what broke", joined(broken)});
   return row;
 }

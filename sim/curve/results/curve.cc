@@ -51,6 +51,7 @@ std::string capacity_with_interval(const CurveLine& line) {
 std::string why_not_sustained(const CurveLine& line) {
   const RequestCounts& counts = line.points.empty() ? line.lightest_failure : line.points.front();
   const std::string text = "no load was sustained";
+  if (counts.invoked == 0) return "no load was measured";
   if (counts.ok == 0) return text + ": no request succeeded";
   if (counts.failed * 100 <= counts.invoked)
     return text + (line.points.empty() ? ": no run completed its window" : ": the backlog grew");
@@ -304,6 +305,22 @@ std::string objective_headline(const Curves& curves) {
                    beaten.empty() ? "" : formatted(" That beats {}.", others));
 }
 
+// Returns the line that carries the most load, if faults cost it clearly more requests than
+// another.
+std::optional<std::size_t> leader_with_costlier_faults(const Curves& curves) {
+  constexpr std::uint64_t clear_difference = millionths / 50;
+  const std::vector<CurveLine>& lines = curves.lines;
+  const auto carried = [&](const CurveLine& line) {
+    return curves.options.objectives.empty() ? line.capacity : load_within(line);
+  };
+  const auto leader = std::ranges::max_element(lines, {}, carried);
+  const auto is_spared = [&](const CurveLine& other) {
+    return carried(other) > 0 && other.cost_of_faults + clear_difference < leader->cost_of_faults;
+  };
+  if (std::ranges::none_of(lines, is_spared)) return std::nullopt;
+  return static_cast<std::size_t>(leader - lines.begin());
+}
+
 std::string curve_headline(const Curves& curves) {
   const std::vector<CurveLine>& lines = curves.lines;
   for (std::size_t i = 0; i < lines.size(); ++i) {
@@ -312,6 +329,10 @@ std::string curve_headline(const Curves& curves) {
   }
   const std::uint64_t load = compared_load(curves);
   if (load == 0) return "No load was sustained.";
+  if (const std::optional<std::size_t> line = leader_with_costlier_faults(curves)) {
+    return formatted("No line wins: {} carries the most, but its faults cost {} of the requests.",
+                     curves.labels[*line], share_text(lines[*line].cost_of_faults, millionths));
+  }
   if (!curves.options.objectives.empty()) return objective_headline(curves);
   if (lines.size() == 1) {
     const CapacityGain* limit = lines[0].bottleneck();

@@ -57,7 +57,7 @@ ResultCell throughput_cell(const Requests& requests) {
 ResultRow metric_columns(const SweepResult& result, std::size_t index) {
   const SweepPlan& plan = result.plan();
   const CellTotals& cell = result.totals().cells[index];
-  ResultRow row = span_columns(plan.cells[index]);
+  ResultRow row = span_columns(plan.cells[index], cell);
   for (std::size_t i = 0; i < plan.metrics.size(); ++i) {
     const Metric& metric = plan.metrics[i];
     row.push_back(
