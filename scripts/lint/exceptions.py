@@ -103,6 +103,7 @@ ALLOWED = {
     ("closure", "sim/extensions/programs/servers/first_start.cc"): "looks at them, as above",
     ("dependencies", "sim/extensions/proxies/import/nginx_files.cc"): "the patterns of glob(3)",
     ("file", "sim/extensions/proxies/import/nginx_files.cc"): "the paths of nginx's includes",
+    ("dependencies", "sim/extensions/proxies/import/haproxy.cc"): "regex(3), as HAProxy has it",
     ("dependencies", "sim/extensions/proxies/import/rules.cc"): "the patterns of fnmatch(3)",
     ("closure", "sim/protocol/job_model.h"): "takes the rows of a file, before any run",
     ("closure", "sim/scenario/recording_lines.h"): "takes the rows of a file, as above",
@@ -113,7 +114,6 @@ ALLOWED = {
     ("thread", "sim/extensions/programs/program.cc"): "the idle processes, which all runs share",
     ("mutable static", "sim/extensions/programs/program.cc"): "the idle processes, as above",
     ("file", "sim/extensions/programs/program.cc"): "hashes the files of a program",
-    ("environment", "sim/extensions/programs/program.cc"): "PATH, to find those files",
     ("thread", "sim/command/watchdog.cc"): "finds the handlers that do not return",
     ("clock", "sim/command/watchdog.cc"): "how long a handler may take",
     ("thread", "sim/extensions/histories/workers.cc"):

@@ -111,9 +111,10 @@ class Leaders(Case):
             self.play(RAFT, code, options="--until 6s", expect={"failover_time": limit},
                       faults=[{"at": "2s", "pause": "db", "for": "2s"}])
 
-    def test_the_wait_for_the_first_leader_is_no_failover(self):
+    def test_the_wait_for_the_first_leader_counts_only_if_clients_wait(self):
         slow = {"count": 3, "algorithm": "raft", "config": {"election_timeout": ["2s", "3s"]}}
-        self.play(with_workload(RAFT, start="0s"), 0, nodes={"db": slow}, expect=self.LIMIT)
+        self.play(RAFT, 0, nodes={"db": slow}, expect=self.LIMIT)
+        self.play(with_workload(RAFT, start="0s"), 3, nodes={"db": slow}, expect=self.LIMIT)
         self.assertGreater(self.metric("write_outage_ns"), 1.5e9)
 
     def test_a_quick_failover_hides_no_leader_that_hangs_for_good(self):

@@ -190,7 +190,8 @@ class Logs(RecordingCase):
 
     def test_the_life_of_a_tunnel_is_no_service_time(self):
         for status in 101, 0:  # The second is Traefik's.
-            text = NGINX.format(1, 0, "/", status, " 9.000") + NGINX.format(1, 1, "/", 200, " 0.020")
+            text = NGINX.format(1, 0, "/", status, " 9.000")
+            text += NGINX.format(1, 1, "/", 200, " 0.020")
             self.assertEqual([row[1] for row in self.play(text)], [None, 20])
 
     def test_a_file_of_mostly_other_lines_is_refused(self):

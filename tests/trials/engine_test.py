@@ -102,6 +102,7 @@ def test_a_figure_that_never_settles_is_a_lower_limit_everywhere(folder):
     calm, overloaded = (row["mean_ns"] for row in grid["values"])
     assert calm["low"] < 20e6 < calm["high"]
     assert overloaded["settled"] is False and overloaded["low"] > 0 and overloaded["high"] is None
+    assert [row["steady"] for row in rows_of(folder / "out/grid.csv")] == ["true", "false"]
     assert [bool(row["mean_high_ns"]) for row in rows_of(folder / "out/grid.csv")] == [True, False]
 
 

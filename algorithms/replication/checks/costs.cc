@@ -9,7 +9,6 @@
 #include "algorithms/replication/checks/stores.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
-#include "sim/measure/metric.h"
 #include "sim/protocol/checking/meter.h"
 #include "sim/protocol/checking/per_node.h"
 
@@ -120,11 +119,11 @@ class CostMeter final : public Meter {
     return found != writes_of_.end() && found->second.unanswered == 0 && found->second.last_end &&
            found->second.last_end <= read.last_write;
   }
-  // A failure ranks above every success.
+  // A failure ranks above every success, and the highest value reads "failed".
   static Duration median(std::vector<Duration>& successes, std::size_t failures) {
     std::stable_sort(successes.begin(), successes.end());
     const std::size_t middle = (successes.size() + failures) / 2;
-    return middle < successes.size() ? successes[middle] : Duration{failed_latency};
+    return middle < successes.size() ? successes[middle] : Duration{MetricValue::most};
   }
 
   PerNode<std::uint8_t> on_data_path_;

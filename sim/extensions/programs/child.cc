@@ -13,7 +13,6 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
-#include <filesystem>
 #include <optional>
 #include <span>
 #include <system_error>
@@ -201,20 +200,6 @@ void Child::open_pipe(Descriptor& reading, Descriptor& writing) {
   }
   reading.reset(ends[0]);
   writing.reset(ends[1]);
-}
-
-const std::string& search_path_of(const Launch& launch) {
-  return launch.search_path.empty() ? users_search_path() : launch.search_path;
-}
-
-std::string located(const std::string& word, const Launch& launch) {
-  for (std::string_view rest = search_path_of(launch); !word.contains('/') && !rest.empty();) {
-    const std::string file = formatted("{}/{}", take_until(rest, ':'), word);
-    const std::filesystem::path real = std::filesystem::path(launch.directory) / file;
-    if (std::error_code ignored; is_regular_file(real, ignored) && access(real.c_str(), X_OK) == 0)
-      return file;
-  }
-  return word;
 }
 
 Child::Child(const Launch& launch, const ChildOptions& options) : timeout_(launch.timeout) {

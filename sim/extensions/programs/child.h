@@ -109,11 +109,6 @@ void keep_secrets_of(const Launch& launch);
 // Splits a command at spaces, except within quotes or after a backslash. Throws ProgramError.
 std::vector<std::string> words_of(std::string_view command);
 
-// Returns the recorded PATH of a replay, or else the user's.
-const std::string& search_path_of(const Launch& launch);
-// Returns the executable that a bare word names in that PATH. Any other word stays.
-std::string located(const std::string& word, const Launch& launch);
-
 // Throws ProgramError with the text of errno, unless the call has succeeded.
 void require_success(bool succeeded);
 

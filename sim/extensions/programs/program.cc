@@ -1,7 +1,6 @@
 #include "sim/extensions/programs/program.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <list>
@@ -9,6 +8,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/extensions/programs/answer.h"
+#include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/images/image.h"
 #include "sim/extensions/programs/node.h"
 #include "sim/extensions/programs/servers/site.h"

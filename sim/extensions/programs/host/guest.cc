@@ -375,6 +375,16 @@ Guest confined_guest(const Launch& launch, const MachineSetup& setup) {
   return guest;
 }
 
+const std::string& search_path_of(const Launch& launch) {
+  return launch.search_path.empty() ? users_search_path() : launch.search_path;
+}
+
+std::string located(const std::string& word, const Launch& launch) {
+  Command command{launch.directory, word, {word}, {}, search_path_of(launch)};
+  command.locate();
+  return command.file;
+}
+
 const std::string& users_search_path() {
   static const std::string folders = [] {
     std::vector<std::string> kept;

@@ -28,6 +28,10 @@ struct Guest {
 
 // Returns the user's PATH, without the folders that this machine lacks.
 const std::string& users_search_path();
+// Returns the recorded PATH of a replay, or else the user's.
+const std::string& search_path_of(const Launch& launch);
+// Returns the executable that a bare word names in that PATH. Any other word stays.
+std::string located(const std::string& word, const Launch& launch);
 
 // Finds the first word of a server's command among the node's files or in PATH. Nothing runs: a
 // script is the guest itself. Throws ProgramError.

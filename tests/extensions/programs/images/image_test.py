@@ -123,7 +123,7 @@ def test_a_node_ends_with_its_first_process_as_a_container_does():
 def test_a_cache_that_has_lost_a_file_is_filled_again(cache):
     image({"greeting": "hello\n"})
     play({"app": script("cat /greeting")})
-    next(cache.glob("*/root/greeting")).unlink()
+    next(cache.rglob("greeting")).unlink()
     play({"app": script("cat /greeting")})
     assert log() == ["hello"]
 
