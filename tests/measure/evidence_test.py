@@ -113,7 +113,7 @@ class Leaders(Case):
 
     def test_the_wait_for_the_first_leader_counts_only_if_clients_wait(self):
         slow = {"count": 3, "algorithm": "raft", "config": {"election_timeout": ["2s", "3s"]}}
-        self.play(RAFT, 0, nodes={"db": slow}, expect=self.LIMIT)
+        self.play(with_workload(RAFT, start=None), 0, nodes={"db": slow}, expect=self.LIMIT)
         self.play(with_workload(RAFT, start="0s"), 3, nodes={"db": slow}, expect=self.LIMIT)
         self.assertGreater(self.metric("write_outage_ns"), 1.5e9)
 
