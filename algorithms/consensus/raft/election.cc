@@ -194,7 +194,9 @@ void Raft::hear_from(NodeId member, Step<Raft>& step) {
   if (leader.contacts.empty() || !configuration().is_member(member)) return;
   Leader::Contact& contact = leader.contacts[position_of(member, step.members())];
   const Time now = step.monotonic();
-  contact = {now - contact.latest > config_.election_timeout.min ? now : contact.since, now, true};
+  const bool had_gap =
+      now - contact.latest > config_.election_timeout.min || !step.connect_time(contact.connection);
+  contact = {had_gap ? now : contact.since, now, true, step.connection()};
 }
 
 // "A leader in Raft steps down if an election timeout elapses without a successful round of

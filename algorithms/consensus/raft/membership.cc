@@ -169,7 +169,8 @@ void Raft::receive(NodeId from, const raft::Reconnected& notice, Step<Raft>& ste
 }
 
 // Not in the paper: etcd's strict reconfiguration check. etcd watches its connections; here a
-// member is connected if it has answered within an election timeout.
+// member is connected if it has answered within an election timeout, over a connection that
+// is still open.
 bool Raft::endangers_quorum(const Configuration& next, const Leader& leader,
                             const Step<Raft>& step) const {
   const Time now = step.monotonic();
@@ -184,7 +185,8 @@ bool Raft::endangers_quorum(const Configuration& next, const Leader& leader,
     const Leader::Contact& contact = leader.contacts[i];
     const bool is_self = member == step.self();
     const bool is_live =
-        is_self || (contact.has_answered && now - contact.latest <= config_.election_timeout.min);
+        is_self || (contact.has_answered && step.connect_time(contact.connection) &&
+                    now - contact.latest <= config_.election_timeout.min);
     ++voters;
     steady += is_self || (is_live && now - contact.since >= steady_after);
     removed += is_live && !Configuration::has(next.voters, member);

@@ -99,7 +99,8 @@ struct Leader {
   struct Contact {
     Time since;  // The member has answered without a gap since then.
     Time latest;
-    bool has_answered = false;  // Only answers of this term count.
+    bool has_answered = false;     // Only answers of this term count.
+    ConnectionId connection = {};  // The latest answer has come over this one.
   };
   std::vector<Contact> contacts;
   // An add_voter that waits until its node has caught up (dissertation 4.2.1). Times are on the
