@@ -168,7 +168,7 @@ UPSTREAM = "upstream app {{ {} server 10.0.0.1; }} server {{ {} }}"
     (HAPROXY.replace("  option httpchk\n", "").replace("mode http", "mode http\n option httpchk"),
      ["http-check"]),
     (HAPROXY.replace("option httpchk", "option tcp-check"), []),
-    (HAPROXY + " option redispatch 0\n", ["option redispatch"]),
+    (HAPROXY + " balance uri\n option redispatch 0\n", ["option redispatch"]),
     (HAPROXY.replace("weight 2", "fall 3 rise 2 maxqueue 0 minconn 0"), []),
     (HAPROXY.replace("weight 2", f"{UNKNOWN} secret"), [f"server {UNKNOWN}"]),
     (UPSTREAM.format("hash $uri;", "location / { rewrite ^ /x break; proxy_pass http://app; }"),

@@ -418,11 +418,11 @@ class Backend {
       const Directive* balance = last_["balance"];
       const bool hashes = balance != nullptr && !balance->word(1).starts_with("random") &&
                           !is_among(balance->word(1), "roundrobin static-rr leastconn first");
-      if (!is_off && line->word(2) == "0") {
-        draft_.ignore(*line, "option redispatch",
-                      "the manual says that 0 turns it off, but HAProxy 2.6 still redispatches");
-      } else if (!is_off && hashes && !line->word(2).empty() && line->word(2) != "-1") {
+      if (!is_off && hashes && !line->word(2).empty() && line->word(2) != "-1") {
         draft_.ignore(*line, "option redispatch", "the model has only the default interval");
+      } else if (!is_off && line->word(2) == "0") {
+        draft_.note(*line, Fate::approximated,
+                    "HAProxy 2.6 still redispatches, although its manual says that 0 turns it off");
       }
     }
     const Directive* line = last_["retry-on"];
