@@ -193,7 +193,9 @@ OccurrenceMask RunObserver::wants() const {
   if (leaders().has_unaware_followers())
     injector_.leaders().received(seen.node, seen.peer, seen.cause, seen.at);
   if (names_receivers_ && seen.payload.type == Pools::request_type) {
-    history_.note_arrival(payload_as<Request>(world.pools(), seen.payload)->id, seen.node);
+    // Behind a frozen proxy, the last to get a request is a healthy server that gets it too late.
+    const RequestId& request = payload_as<Request>(world.pools(), seen.payload)->id;
+    if (seen.peer == request.client) history_.note_arrival(request, seen.node);
   }
   if (history_.keeps_operations() && seen.payload.type == Pools::answer_type &&
       group_of_[seen.node.value] != client_group_) {

@@ -41,10 +41,9 @@ def test_the_median_of_writes_ranks_failures_last(folder):
 
 
 @pytest.mark.needs("balancing")
-def test_a_timeout_names_the_server_behind_the_balancer(folder):
-    scenario = {"nodes": {"lb": {"algorithm": "balancer", "members": ["web"],
-                                 "config": {"timeout": "60s"}},
-                          "web": {"count": 2, "algorithm": "endpoint"}},
-                "workload": {"arrivals": {"poisson": "20/s"}, "retry_after": None},
-                "faults": [{"at": "1s", "slow_node": {"nodes": "n3", "factor": 1000}}]}
-    assert {row["peer"] for row in answer(folder, scenario)["failures"]} == {"web"}
+def test_a_frozen_balancer_gets_the_blame_for_its_timeouts(folder):
+    web = {"count": 2, "algorithm": "endpoint", "config": {"service": "100ms", "concurrency": 100}}
+    scenario = {"nodes": {"lb": {"algorithm": "balancer", "members": ["web"]}, "web": web},
+                "workload": {"arrivals": {"poisson": "100/s"}, "retry_after": None},
+                "faults": [{"at": "1s", "for": "5s", "pause": "lb"}]}
+    assert {row["peer"] for row in answer(folder, scenario)["failures"]} == {"lb"}

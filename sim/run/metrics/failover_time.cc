@@ -13,8 +13,7 @@ constexpr MetricInfo failover_time_metric{
     .summary =
         "The longest time without a leader, or write_outage if that is longer; without writes, "
         "longest_outage takes that place. A leader is lost when it crashes, freezes, steps down or "
-        "cannot reach a "
-        "quorum.",
+        "cannot reach a quorum.",
     .shown = MetricShown::after_trouble};
 
 // `leaders` are those of the run or of its copy. A failover that begins after the run is left out.
