@@ -23,8 +23,8 @@ struct Upgrade {
 enum class UpgradeSize : std::uint8_t { smallest, busiest, all };
 
 // A resource is doubled by halving its times and doubling its bandwidth, unless it is idle at the
-// `limit` of the line. The options are those marked with Field::limits_capacity(), and
-// the timeouts if requests fail at that limit although no resource is full.
+// `limit` of the line. The options are those marked with Field::limits_capacity(), and the timeouts
+// if requests fail at that limit although no resource is full.
 std::vector<Upgrade> upgrades_of(const Scenario& scenario, const CurvePoint& limit,
                                  UpgradeSize size);
 // Returns "CPU", "NIC", "disk" or "workers".

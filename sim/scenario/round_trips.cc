@@ -44,15 +44,38 @@ struct MentionedUnit {
   std::string_view unit = "ms";
 
   // Bare numbers have this unit. It is empty if the user must name it.
-  std::string_view of_numbers() const { return weight == Weight::doubtful ? "" : unit; }
+  std::string_view of_numbers() const {
+    return weight == Weight::doubtful && unit != "ms" ? "" : unit;
+  }
 };
 
 MentionedUnit weightier(MentionedUnit first, MentionedUnit second) {
   return second.weight > first.weight ? second : first;
 }
 
-MentionedUnit unit_in_words(std::string_view text) {
+// `previous` is the word before this one, and `before` and `after` are all the text around it.
+MentionedUnit::Weight weight_of(std::string_view word, std::string_view previous,
+                                std::string_view before, std::string_view after) {
   using enum MentionedUnit::Weight;
+  constexpr std::string_view announcing[] = {"in",   "unit",  "units", "rtt",   "latency", "ping",
+                                             "trip", "trips", "time",  "times", "delay"};
+  const bool is_announced = before.empty() || before.ends_with('_') || before.ends_with('-') ||
+                            std::ranges::contains(announcing, lower(previous));
+  if ((before.ends_with('(') && after.starts_with(')')) ||
+      (before.ends_with('[') && after.starts_with(']'))) {
+    const bool is_plural = word == "s" && !before.ends_with(" (");
+    return (word != "US" && !is_plural) || is_announced ? bracketed : none;
+  }
+  const bool is_quantity = before.ends_with(' ') && parse_measured(previous, "s");
+  if (unit_named(lower(word)) != "s" && lower(word) != "us") return is_quantity ? doubtful : clear;
+  if (is_quantity || word == "US" || word == "S" || lower(word) == "second" ||
+      before.ends_with('\'') || after.starts_with('-'))
+    return none;
+  const bool ends_phrase = after.empty() || std::string_view(",;.\t)]\"").contains(after[0]);
+  return is_announced && (ends_phrase || word != "us") ? clear : doubtful;
+}
+
+MentionedUnit unit_in_words(std::string_view text) {
   constexpr std::string_view separators = " \t,;:.'\"#/_-()[]";
   MentionedUnit found;
   std::string_view previous;
@@ -60,24 +83,9 @@ MentionedUnit unit_in_words(std::string_view text) {
     const std::string_view before = text.substr(0, at);
     const std::string_view word = text.substr(at, text.find_first_of(separators, at) - at);
     const std::string_view after = text.substr(at += word.size());
-    const std::string_view unit = unit_named(lower(word));
-    const bool is_bracketed = before.ends_with(" (") || before.ends_with('[') || before == "(" ||
-                              (before.ends_with('(') && word != "s");
-    const bool ends_phrase = after.empty() || std::string_view(",;\t)]\"").contains(after[0]);
-    const bool is_other_word = word == "US" || word == "S" || lower(word) == "second" ||
-                               before.ends_with('\'') || after.starts_with('-') ||
-                               (before.ends_with(' ') && parse_measured(previous, "s"));
-    const bool is_announced =
-        before.empty() || lower(previous) == "in" || before.ends_with('_') || before.ends_with('-');
-    const bool is_ambiguous = unit == "s" || word == "us";
+    if (const std::string_view unit = unit_named(lower(word)); !unit.empty())
+      found = weightier(found, {weight_of(word, previous, before, after), unit});
     previous = word;
-    if (unit.empty()) continue;
-    if (is_bracketed && ends_phrase) {
-      found = weightier(found, {bracketed, unit});
-    } else if (!is_other_word && !before.ends_with('(')) {
-      found = weightier(found,
-                        {!is_ambiguous || (is_announced && ends_phrase) ? clear : doubtful, unit});
-    }
   }
   return found;
 }

@@ -159,7 +159,7 @@ class Logs(RecordingCase):
         def line(fields):
             return NGINX.format(1, 0, "/", 200, fields)
 
-        for fields in (" 18.4ms", " 18.400 ms", " 512 0.018400s"):
+        for fields in (" 18.4ms", " 18.400 ms", " 18.400 msec", " 512 0.018400s"):
             self.assertEqual(self.play(line(fields)), [(0, 18.4, "/")])
         for number, unit in (("18.4", "ms"), ("18400", "us")):
             require_error(self.errors(line(" " + number)), "wrong_value", number, "#service=:ms")
@@ -177,6 +177,7 @@ class Logs(RecordingCase):
         self.assertEqual(service(" request_time: 0.200 upstream_connect_time: 0.001"), 200)
         self.assertEqual(service(" upstream_response_time 0.020 request_time 5.000"), 20)
         self.assertEqual(service(f" upstream_response_time 0.200 msec {EPOCH}.500"), 200)
+        self.assertIsNone(service(" ttl=60s uct=0.001"))
         self.assertEqual(service(" rt=18.4", requests="r.log#service=:ms"), 18.4)
         require_error(self.errors(NGINX.format(1, 0, "/", 200, " rt=18")), "wrong_value", '"rt"')
 

@@ -57,6 +57,7 @@ bool is_label(std::string_view word) {
 struct NginxField {
   std::string_view name;
   std::string_view value;
+  bool has_label = false;
 };
 
 // Takes VALUE, NAME=VALUE or a label and its VALUE, with or without quotes. Of the list that
@@ -70,6 +71,7 @@ NginxField take_field(std::string_view& rest) {
   } else if (mark != std::string_view::npos && rest[mark] == ' ' &&
              is_label(rest.substr(0, mark))) {
     field.name = take_until(rest, ' ');
+    field.has_label = true;
     if (field.name.ends_with(':')) field.name.remove_suffix(1);
   }
   if (rest.starts_with('"')) {
@@ -84,8 +86,9 @@ NginxField take_field(std::string_view& rest) {
     if (rest.starts_with(": ")) rest.remove_prefix(2);
     field.value = take_until(rest, ' ');
   }
-  if (const std::string_view next = rest.substr(0, rest.find(' '));
-      !next.empty() && unit_named(next) == next)
+  // "msec" is also the label of nginx's time stamp.
+  if (std::string_view later = rest;
+      !unit_named(take_until(later, ' ')).empty() && !parse_date(take_until(later, ' ')))
     field.value = {field.value.begin(), take_until(rest, ' ').end()};
   return field;
 }
@@ -161,9 +164,9 @@ bool LineFields::set_further_fields(std::string_view rest) {
   for (int i = 0; i < 2 && rest.starts_with('"'); ++i) take_field(rest);
   std::vector<std::string_view> times;
   std::vector<std::string_view> numbers;
-  bool has_other_time = false;  // Its name is unknown.
+  bool has_other_time = false;  // Its label is unknown.
   while (!rest.empty()) {
-    const auto [name, value] = take_field(rest);
+    const auto [name, value, has_label] = take_field(rest);
     const bool is_of_nginx =
         value.size() > 4 && value.find('.') == value.size() - 4 && parse_measured(value, "s");
     if (is_of_nginx && set({end}, value)) continue;  // $msec
@@ -172,7 +175,7 @@ bool LineFields::set_further_fields(std::string_view rest) {
     } else if (!name.empty()) {
       const Field field = field_named(name);
       const bool is_time = is_of_nginx || parse_measured(value);
-      if (is_time && field.role != total && field.role != upstream) {
+      if (has_label && is_time && field.role != total && field.role != upstream) {
         has_other_time = true;
       } else if (field.role != further) {
         set(field, value);
