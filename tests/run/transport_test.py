@@ -113,13 +113,13 @@ class Transport(Case):
             {"at": "1s", "loss": "3%", "for": "1s"}, {"at": "4s", "clog": {}, "for": "3s"}])
         self.assertNotIn("tcp_backoff", codes_of(self.summary()["findings"]))
 
-    def test_a_comparison_warns_if_an_option_has_changed_the_transport(self):
+    def test_a_comparison_shares_a_transport_that_an_option_has_changed(self):
         for network in {}, TCP:
             self.play(pool(), 0, verb="compare", options="--vary keepalive=0,8", network=network)
             if network:
-                self.assertEqual(notes_in(self.summary(), "transports_differ"), [])
+                self.assertEqual(notes_in(self.summary(), "default_shared"), [])
             else:
-                require_note(self.summary(), "transports_differ", " 8 ")
+                require_note(self.summary(), "default_shared", setting="network.transport")
 
     def test_a_restarted_member_does_not_wait_for_the_backoff(self):
         self.play({"nodes": {"s": RAFT}, "duration": "30s", "network": TCP, "workload": LOAD}, 0,
