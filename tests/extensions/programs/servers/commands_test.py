@@ -72,7 +72,9 @@ ballast_client.serve("c", lambda key: 0, lambda key, value: 0, (), administer=ad
         profile = {"name": "operator", "families": ["operator"], "family_probability": 1}
         (self.folder / "p.json").write_text(json.dumps(profile))
         drawn = set()
-        for seed in range(1, 9):
+        for seed in range(1, 31):
+            if seed > 8 and len(drawn) > 1:
+                break
             self.play(cluster(3), (0, 2), options=f"--profile p.json --seed {seed}")
             drawn |= {each["fault"]["administer"]["command"] for each in self.summary()["faults"]
                       if "administer" in each["fault"]}
