@@ -57,8 +57,9 @@ MentionedUnit weightier(MentionedUnit first, MentionedUnit second) {
 MentionedUnit::Weight weight_of(std::string_view word, std::string_view previous,
                                 std::string_view before, std::string_view after) {
   using enum MentionedUnit::Weight;
-  constexpr std::string_view announcing[] = {"in",   "unit",  "units", "rtt",   "latency", "ping",
-                                             "trip", "trips", "time",  "times", "delay"};
+  constexpr std::string_view announcing[] = {"in",    "unit", "units", "rtt",  "latency",
+                                             "ping",  "trip", "trips", "time", "times",
+                                             "delay", "avg",  "mean"};
   const bool is_announced = before.empty() || before.ends_with('_') || before.ends_with('-') ||
                             std::ranges::contains(announcing, lower(previous));
   if ((before.ends_with('(') && after.starts_with(')')) ||

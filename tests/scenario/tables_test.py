@@ -283,6 +283,7 @@ def delay_between_zones(folder, text, code=(0, 2)):
         ("Round-trip times (s)", 0.062), ("RTT in ms (US)", 62), ("Latency in ms (us, eu)", 62),
         ("Regions (US)", 62), ("Latency(s)", 0.062), ("Unit: us", 62_000),
         ("Round trips in seconds.", 0.062), ("RTT in seconds between regions", 0.062)]),
+    ("avg(s)", 0.062),
     ("p50_us", 62_000), ("rtt-us", 62_000), ("RTT us", 62_000), ("RTT-µs-p50", 62_000)])
 def test_a_matrix_has_the_unit_that_it_names(beginning, number, folder):
     assert delay_between_zones(folder, f"{beginning},east,west\neast,,{number}\n") == "31ms"
