@@ -201,6 +201,8 @@ std::optional<Duration> Table::duration(const Column& column, std::string_view r
     wrong(column.index,
           "a unit: add it to the values or to the heading, or " +
               file_.advice_to_name(formatted("{}={}:ms", role, headings_[column.index])));
+  } else if (text.starts_with('-') && parse_measured(text.substr(1), "ns")) {
+    wrong(column.index, "a duration that is not negative");
   } else {
     wrong(column.index, column.unit.empty() ? "a duration such as \"250ms\""
                                             : formatted("a number of {}, or a duration such as "

@@ -420,7 +420,7 @@ class Costs(Case):
     def test_a_storm_of_messages_ends(self):
         swim = {"count": 4, "algorithm": "swim", "config": {"bug": "never_refutes"}}
         self.play({"duration": "120s", "nodes": {"member": swim}}, 2,
-                  verb="sweep", options="--seeds 8..8")
+                  verb="sweep", options="--seeds 9..9")
         require_values(notes_in(self.summary()), "inconclusive_runs", reason="message_storm")
         self.assertLess(self.summary()["events"], 4_000_000)
 
