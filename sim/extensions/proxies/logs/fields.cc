@@ -49,9 +49,15 @@ std::string_view target_of(std::string_view request) {
   return target.substr(std::min(target.find('/', scheme + 3), target.size()));
 }
 
+// Most fields are numbers or addresses, which need no search among the names.
+bool begins_with_digit(std::string_view text) {
+  return !text.empty() && text[0] >= '0' && text[0] <= '9';
+}
+
 bool is_label(std::string_view word) {
-  return word.ends_with("_time") || (word.size() > 1 && word.ends_with(':')) ||
-         field_named(word).role == total || field_named(word).role == upstream;
+  if (word.size() < 2 || begins_with_digit(word)) return false;
+  const Role role = field_named(word).role;
+  return word.ends_with("_time") || word.ends_with(':') || role == total || role == upstream;
 }
 
 struct NginxField {
@@ -87,8 +93,9 @@ NginxField take_field(std::string_view& rest) {
     field.value = take_until(rest, ' ');
   }
   // "msec" is also the label of nginx's time stamp.
-  if (std::string_view later = rest;
-      !unit_named(take_until(later, ' ')).empty() && !parse_date(take_until(later, ' ')))
+  if (std::string_view later = rest; !later.empty() && !begins_with_digit(later) &&
+                                     !unit_named(take_until(later, ' ')).empty() &&
+                                     !parse_date(take_until(later, ' ')))
     field.value = {field.value.begin(), take_until(rest, ' ').end()};
   return field;
 }
