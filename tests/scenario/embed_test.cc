@@ -87,7 +87,7 @@ TEST_CASE("each mistake in a recording is named with its file and first line") {
       "soon,3ms,1\n"
       "2ms,3ms\n"
       "3ms,-3ms,1\n"
-      "4ms,one,1\n");
+      "4ms,-1ms,1\n");
   CHECK(!recorded.read());
   INFO(recorded.problems.to_text());
   const std::vector<ErrorReport> errors = recorded.problems.to_error().reports;
