@@ -24,6 +24,7 @@ struct LoggedRequest {
   // If the log has a duration whose unit is unknown, this names its field.
   std::string_view lacks_unit;
   bool has_unknown_times = false;       // Its further fields fit no known format.
+  bool has_unnamed_times = false;       // Only their order says what its times are.
   std::optional<std::string_view> key;  // A table may have a column for it.
   std::string_view backend;
   std::string_view server;

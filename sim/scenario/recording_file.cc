@@ -216,7 +216,8 @@ class RequestReader {
       const bool may_begin_table = good == 0 && bad < max_lines_before_table;
       if (may_begin_table && read_table(needed)) return;
       if (const std::optional<LoggedRequest> each = parser_->read(file_.line(), unit)) {
-        if (each->has_unknown_times) return refuse_unknown_times();
+        if (each->has_unknown_times || (each->has_unnamed_times && !options_.formats.empty()))
+          return refuse_unknown_times();
         if (!each->lacks_unit.empty() && !each->is_own_answer) return refuse_unit(*each);
         add_logged(*each);
       } else {
@@ -283,7 +284,9 @@ class RequestReader {
   void refuse_unknown_times() {
     file_.problems().add(
         ErrorCode::wrong_value, file_.at(),
-        "the times of the line fit no known format; " + std::string(formats_advice));
+        formatted("the times of the line fit {}; {}",
+                  options_.formats.empty() ? "no known format" : "none of the replay's formats",
+                  formats_advice));
   }
 
   void account_for_service_times(std::string_view needed) {

@@ -37,66 +37,44 @@ std::optional<Duration> round_trip_in(Table& table, const Column& column) {
   return time > longest_delay ? std::nullopt : time;
 }
 
-// A unit that a title or the first heading mentions. "us" is also a region and "s" an ending, so
-// the place of such a word decides how much it says.
-struct MentionedUnit {
-  enum class Weight : std::uint8_t { none, doubtful, clear, bracketed } weight = Weight::none;
-  std::string_view unit = "ms";
+// The units that the titles and the first heading name. A text states one as "(us)" or "[us]", or
+// ends with "in us". Elsewhere the word may mean something else, as in "Latency in the US".
+class UnitsOfTitles {
+ public:
+  void add(std::string_view title) {
+    constexpr std::string_view separators = " \t,;:\"#/()[]";
+    const std::string text =
+        " " + std::string(title.substr(0, title.find_last_not_of(" \t.,;\"") + 1));
+    for (std::size_t at = 0; (at = text.find_first_not_of(separators, at)) != text.npos;) {
+      const std::string word = text.substr(at, text.find_first_of(separators, at) - at);
+      at += word.size();
+      const std::string plain = plain_heading(word);  // rtt_us has a unit, and us-east-1 has none.
+      const std::string_view unit = unit_named(plain.substr(plain.rfind('_') + 1));
+      if (unit.empty()) continue;
+      mentions_other_than_ms_ |= unit != "ms";
+      if (word == plain && (text.contains(" (" + word + ")") || text.contains(" [" + word + "]") ||
+                            text.ends_with(" in " + word)))
+        stated_.insert(unit);
+    }
+  }
 
   // Bare numbers have this unit. It is empty if the user must name it.
   std::string_view of_numbers() const {
-    return weight == Weight::doubtful && unit != "ms" ? "" : unit;
+    if (stated_.size() == 1) return *stated_.begin();
+    return mentions_other_than_ms_ ? "" : "ms";
   }
+
+ private:
+  std::set<std::string_view> stated_;
+  bool mentions_other_than_ms_ = false;
 };
 
-MentionedUnit weightier(MentionedUnit first, MentionedUnit second) {
-  return second.weight > first.weight ? second : first;
-}
-
-// `previous` is the word before this one, and `before` and `after` are all the text around it.
-MentionedUnit::Weight weight_of(std::string_view word, std::string_view previous,
-                                std::string_view before, std::string_view after) {
-  using enum MentionedUnit::Weight;
-  constexpr std::string_view announcing[] = {"in",    "unit", "units", "rtt",  "latency",
-                                             "ping",  "trip", "trips", "time", "times",
-                                             "delay", "avg",  "mean"};
-  const bool is_announced = before.empty() || before.ends_with('_') || before.ends_with('-') ||
-                            std::ranges::contains(announcing, lower(previous));
-  if ((before.ends_with('(') && after.starts_with(')')) ||
-      (before.ends_with('[') && after.starts_with(']'))) {
-    const bool is_plural = word == "s" && !before.ends_with(" (");
-    return (word != "US" && !is_plural) || is_announced ? bracketed : none;
-  }
-  const bool is_quantity = before.ends_with(' ') && parse_measured(previous, "s");
-  if (unit_named(lower(word)) != "s" && lower(word) != "us") return is_quantity ? doubtful : clear;
-  if (is_quantity || word == "US" || word == "S" || lower(word) == "second" ||
-      before.ends_with('\'') || after.starts_with('-'))
-    return none;
-  const bool ends_phrase = after.empty() || std::string_view(",;.\t)]\"").contains(after[0]);
-  return is_announced && (ends_phrase || word != "us") ? clear : doubtful;
-}
-
-MentionedUnit unit_in_words(std::string_view text) {
-  constexpr std::string_view separators = " \t,;:.'\"#/_-()[]";
-  MentionedUnit found;
-  std::string_view previous;
-  for (std::size_t at = 0; (at = text.find_first_not_of(separators, at)) != text.npos;) {
-    const std::string_view before = text.substr(0, at);
-    const std::string_view word = text.substr(at, text.find_first_of(separators, at) - at);
-    const std::string_view after = text.substr(at += word.size());
-    if (const std::string_view unit = unit_named(lower(word)); !unit.empty())
-      found = weightier(found, {weight_of(word, previous, before, after), unit});
-    previous = word;
-  }
-  return found;
-}
-
 RoundTrips read_pings(RecordingLines& file, Table& table, const Column& from, const Column& to,
-                      MentionedUnit of_title) {
+                      const UnitsOfTitles& titles) {
   std::optional<Column> time = table.column_for("rtt", headings_of_pings);
   if (time && time->unit.empty() &&
       table.find(headings_of_pings).value_or(from).index == time->index)
-    time->unit = of_title.of_numbers();
+    time->unit = titles.of_numbers();
   if (!time) time = table.column_for("rtt", headings_of_other_times);
   if (!time) {
     file.problems().add(ErrorCode::missing_key, file.at(),
@@ -139,18 +117,25 @@ void add_name(const std::string& name, Position at, std::set<std::string>& known
   }
 }
 
-RoundTrips read_matrix(RecordingLines& file, Table& table, MentionedUnit of_title) {
+// The first heading of a matrix may be that of a column of times, such as rtt_us.
+std::string_view unit_of_matrix(RecordingLines& file, const Table& table, UnitsOfTitles titles) {
+  if (const NamedColumn* const named = file.named("rtt"); named != nullptr && !named->unit.empty())
+    return named->unit;
+  for (const auto time : {table.find(headings_of_pings), table.find(headings_of_other_times)}) {
+    if (time && time->index == 0 && !time->unit.empty()) return time->unit;
+  }
+  titles.add(table.headings().front());
+  return titles.of_numbers();
+}
+
+RoundTrips read_matrix(RecordingLines& file, Table& table, const UnitsOfTitles& titles) {
   if (file.has_named_columns()) {
     file.problems().add(ErrorCode::missing_key, file.at(),
                         "the file lacks the columns that its name gives; for a matrix, " +
                             file.advice_to_name("rtt=:ms"));
   }
   const std::vector<std::string>& headings = table.headings();
-  const NamedColumn* const named = file.named("rtt");
-  const std::string_view unit =
-      named != nullptr && !named->unit.empty()
-          ? named->unit
-          : weightier(unit_in_words(headings.front()), of_title).of_numbers();
+  const std::string_view unit = unit_of_matrix(file, table, titles);
   if (unit.empty()) {
     file.problems().add(ErrorCode::wrong_value, file.at(),
                         "the title or the first heading leaves the unit in doubt; " +
@@ -194,18 +179,18 @@ bool has_only_names(RecordingLines& file) {
 // `ahead` reads the same text.
 RoundTrips read_either_form(RecordingLines& file, RecordingLines& ahead) {
   ahead.next();
-  MentionedUnit of_title;
+  UnitsOfTitles titles;
   while (file.next()) {
     const bool has_next_line = ahead.next();
     Table table(file);
     if (!table.is_title()) {
       const std::optional<Column> from = table.column_for("from", headings_of_senders);
       const std::optional<Column> to = table.column_for("to", headings_of_receivers);
-      if (from && to) return read_pings(file, table, *from, *to, of_title);
+      if (from && to) return read_pings(file, table, *from, *to, titles);
       if (table.is_json()) return {};
-      if (!has_next_line || !has_only_names(ahead)) return read_matrix(file, table, of_title);
+      if (!has_next_line || !has_only_names(ahead)) return read_matrix(file, table, titles);
     }
-    of_title = weightier(of_title, unit_in_words(file.line()));
+    titles.add(file.line());
   }
   return {};
 }

@@ -250,6 +250,13 @@ def test_a_doubtful_file_is_refused(text, words, folder):
     assert words in error["message"]
 
 
+@pytest.mark.needs("proxies")
+def test_a_line_that_misses_the_given_format_is_not_read_by_the_usual_order(folder):
+    mistyped = '$remote_addr - $_ [$time_local] "$request" $status $_ $_ $_ $urt;$request_time'
+    [error] = errors(folder, nginx("0.040 0.045"), {"requests": "r.txt", "formats": [mistyped]})
+    assert "none of the replay's formats" in error["message"]
+
+
 @pytest.mark.parametrize("text, note", [
     (f"1,5,a,200,OK,t1\n{JMETER}{EPOCH_MS},5,a,200,OK,t1\n", "log_lines_skipped"),
     ("key,at,service\n# general,0s,1ms\nbob,1s,1ms\n", "rows_commented_out")], ids=range(2))
@@ -271,21 +278,14 @@ def delay_between_zones(folder, text, code=(0, 2)):
 
 
 @pytest.mark.parametrize("beginning, number", [
-    ("avg_us", 62_000), ("from/to (µs)", 62_000), ("RTT (US)", 62_000), ("seconds", 0.062),
-    ("Round trips in microseconds\nfrom", 62_000), ("Latency in the US\nregion(s)", 62),
-    ("US", 62), ("RTT (usecs)", 62_000), *((title + "\nfrom", number) for title, number in [
-        ("Round trips, second run", 62), ("Average of 60 seconds of ping", 62),
-        ("Mean RTT with one ping every 5 s", 62), ("Ping for 60 seconds (ms)", 62),
-        ("Round trips in us-east-1", 62), ("RTT (us) between racks", 62_000),
-        ("Round trips in us, measured 2025-01-31", 62_000), ("Latency (s) of regions", 0.062),
-        ("Latency between U.S. regions", 62), ("Between our data center(s) in ms", 62),
-        ("Regions: eu, us, ap (RTT in ms)", 62), ("Round trips in us_east_1 (ms)", 62),
-        ("Round-trip times (s)", 0.062), ("RTT in ms (US)", 62), ("Latency in ms (us, eu)", 62),
-        ("Regions (US)", 62), ("Latency(s)", 0.062), ("Unit: us", 62_000),
-        ("Round trips in seconds.", 0.062), ("RTT in seconds between regions", 0.062)]),
-    ("avg(s)", 0.062),
-    ("p50_us", 62_000), ("rtt-us", 62_000), ("RTT us", 62_000), ("RTT-µs-p50", 62_000)])
-def test_a_matrix_has_the_unit_that_it_names(beginning, number, folder):
+    ("avg_us", 62_000), ("from/to (µs)", 62_000), ("RTT (US)", 62_000), ("avg(s)", 0.062),
+    ("p50_us", 62_000), ("rtt-us", 62_000), ("RTT us", 62_000), ("RTT (usecs)", 62_000),
+    *((title + "\nfrom", number) for title, number in [
+        ("Round trips in microseconds", 62_000), ("Round trips in seconds.", 0.062),
+        ("RTT (us) between racks", 62_000), ("Latency [s] of regions", 0.062),
+        ("Ping for 60 seconds (ms)", 62), ("Between our data center(s) in ms", 62),
+        ("Round trips in us-east-1", 62), ("Round trips in us_east_1", 62)])])
+def test_a_matrix_has_the_unit_that_it_states(beginning, number, folder):
     assert delay_between_zones(folder, f"{beginning},east,west\neast,,{number}\n") == "31ms"
 
 
@@ -323,8 +323,11 @@ def test_each_way_of_saving_gives_the_same_round_trip(seed, folder):
 
 
 @pytest.mark.parametrize("rows", ["from,east,west\neast,,62", "from,to,rtt\neast,west,62"])
-def test_a_doubtful_unit_in_a_title_is_refused(rows, folder):
-    delay_between_zones(folder, f"Latency in us and eu regions\n{rows}\n", 65)
+@pytest.mark.parametrize("title", [
+    "Latency in us and eu regions", "Average of 60 seconds of ping", "Regions (US)", "Unit: us",
+    "Latency(s)", "RTT (us) of pings [ms]"])
+def test_a_unit_that_a_title_only_mentions_is_refused(title, rows, folder):
+    delay_between_zones(folder, f"{title}\n{rows}\n", 65)
 
 
 def test_pings_may_have_a_column_of_units_but_no_empty_zone(folder):

@@ -198,6 +198,7 @@ bool LineFields::set_further_fields(std::string_view rest) {
     if (!numbers.front().contains('.')) std::swap(at(start), at(end));
   }
   for (const std::string_view each : times) set({has(total) ? upstream : total, "s"}, each);
+  has_unnamed_times_ = !times.empty();
   has_unknown_times_ |= has_other_time && !has(total) && !has(upstream);
   // nginx rounds each of its times on its own.
   has_unknown_times_ |= times.size() > 2 || (times.size() == 2 && at(total).time &&
@@ -243,6 +244,7 @@ std::optional<LoggedRequest> LineFields::request() const {
   add_times(out);
   out.is_own_answer = text(server) == "-" || text(server).starts_with('<');
   out.has_unknown_times = has_unknown_times_;
+  out.has_unnamed_times = has_unnamed_times_;
   out.is_error = text(status).starts_with('5');
   out.backend = word(backend);
   out.server = word(server);

@@ -71,6 +71,7 @@ class LineFields {
 
   std::string_view unit_;
   bool has_unknown_times_ = false;
+  bool has_unnamed_times_ = false;
   std::array<Entry, static_cast<std::size_t>(Role::count)> entries_ = {};
 };
 
