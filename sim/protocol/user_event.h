@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -35,6 +36,7 @@ struct EventField {
 
   std::string name;
   std::string json;
+  std::optional<std::string> as_logged;  // The value has this text in a line of a log.
 };
 // Returns the members of an object. Null has no fields, and any other value is the field "value".
 std::vector<EventField> event_fields_of(const Value& body);

@@ -326,8 +326,11 @@ class EffectReader {
 
   void state_user_event(const Value& body, bool ahead) {
     if (!body.is(Kind::object)) r_.wrong(body, "an object with its fields");
-    if (ahead) return step_.observe_ahead(body.key, event_fields_of(body));
-    step_.observe(body.key, event_fields_of(body));
+    std::vector<EventField> fields = event_fields_of(body);
+    for (std::size_t i = 0; node_.is_server && i < fields.size(); ++i)
+      fields[i].as_logged = body.children[i].text;
+    if (ahead) return step_.observe_ahead(body.key, std::move(fields));
+    step_.observe(body.key, std::move(fields));
   }
 
   Item item() {

@@ -33,6 +33,7 @@ struct AnsweringNode {
   std::uint32_t node_count = 0;
   std::string& state;      // compact JSON
   bool is_hosted = false;  // the host then adds members of its own, such as "sockets" and "log"
+  bool is_server = false;  // Its facts come from the lines of its log.
 };
 // Requests the effects of the answer from the step, and updates the state. Returns the answer.
 Value apply_answer(std::string_view line, const AnsweringNode& node);

@@ -489,9 +489,9 @@ class ProgramNode final : public Process, public ProgramView {
     event.end_object();
     try {
       if (error_of_crash_) throw ProgramError(*error_of_crash_);
-      const Value answer =
-          apply_answer(conversation_.ask(context.self, event_, std::move(input)),
-                       {step, algorithm_.timers, context.node_count, state_, is_hosted_});
+      const Value answer = apply_answer(
+          conversation_.ask(context.self, event_, std::move(input)),
+          {step, algorithm_.timers, context.node_count, state_, is_hosted_, server() != nullptr});
       if (const Value* report = answer.find("report")) read_report(*report);
       if (settings_.site) obey_host(answer, context);
       conversation_.expect_silence();

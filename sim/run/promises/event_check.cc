@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/json_number.h"
 #include "sim/base/text.h"
 #include "sim/scenario/json.h"
 
@@ -15,6 +16,12 @@ std::vector<EventField> fields_of_fact(const Fact& fact) {
   fact.kind().write(w, fact);
   Problems none;
   return event_fields_of(parse_json(json, "", none).value_or(Value{}));
+}
+
+bool is_decimal_fraction(std::string_view text) {
+  Problems ignored;
+  return text.contains('.') && text.find_first_not_of("-.0123456789") == text.npos &&
+         parse_json(text, "", ignored);
 }
 
 }  // namespace
@@ -38,6 +45,19 @@ bool EventRunCheck::is_named(const StatedFact& heard, std::string_view name) con
          std::ranges::none_of(run_.scenario.groups, has_such_event);
 }
 
+const EventField& EventRunCheck::first_of_same(const EventField& field) {
+  const std::string_view text = field.as_logged ? *field.as_logged : field.plain_value();
+  if (!is_decimal_fraction(text)) return field;
+  const auto first_with = [&](const std::string& json) -> const EventField& {
+    return first_fractions_.try_emplace({field.name, json}, field).first->second;
+  };
+  if (!field.as_logged) return first_with(field.json);
+  for (const std::string& reading : {normal_json_number(text), to_json(std::string(text))}) {
+    if (const EventField& first = first_with(reading); !first.as_logged) return first;
+  }
+  return field;
+}
+
 std::optional<EventKey> EventRunCheck::key_of(const StatedFact& heard, const FieldNames& wanted) {
   if (has_stopped_) return std::nullopt;
   const std::vector<EventField> fields = fields_of_fact(*heard.fact);
@@ -52,7 +72,7 @@ std::optional<EventKey> EventRunCheck::key_of(const StatedFact& heard, const Fie
           Note("missing_field", why.brief(run_.scenario.node_names())).with("field", name));
       return std::nullopt;
     }
-    key.fields.push_back(*found);
+    key.fields.push_back(first_of_same(*found));
   }
   return key;
 }

@@ -1,6 +1,7 @@
 // The base of the checks over events; sim/scenario/event_checks.h says what each promises.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -53,6 +54,13 @@ class EventRunCheck : public RunCheck, public RunListener {
 
   bool has_stopped_ = false;  // The check has found a violation, or has missed an event.
   std::uint64_t judged_count_ = 0;
+
+ private:
+  // A log does not say whether 19.50 is a number or a text. So it is the same key as whichever of
+  // the two a program states as JSON, and the field that came first stands for both.
+  const EventField& first_of_same(const EventField& field);
+
+  std::map<std::pair<std::string, std::string>, EventField> first_fractions_;  // by name and JSON
 };
 
 // Returns an `Entry` for each check of the type `Spec` in the scenario, which it refers to.

@@ -8,7 +8,7 @@ from python_server import CLIENT, ServerCase, shell, store
 
 pytestmark = pytest.mark.area
 
-JOB_RAN = {"job_ran": r"ran job (?P<job>\w+)"}
+JOB_RAN = {"job_ran": r"ran job (?P<job>[\w.]+)"}
 ONCE = [{"at_most_once": {"event": "job_ran", "key": "job"}}]
 TRANSFER = {"transfer": {"send": "PUT /{key}-{other_key}={value}"}}
 
@@ -45,6 +45,15 @@ class Events(ApplicationCase):
         by_sdk = """echo '{"job_ran": {"job": "19"}}' >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"""
         self.play_app(1, shell("echo ran job 19", facts=JOB_RAN), shell(by_sdk), check=ONCE)
         self.require_violation("at_most_once", "n1", "n2")
+
+    def test_a_fraction_in_a_log_is_the_number_or_the_text_of_the_sdk(self):
+        by_sdk = """echo '{"job_ran": {"job": %s}}' >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"""
+        for logged, stated, code in [("19.50", "19.5", 1), ("2.0", '"2.0"', 1), ("3.10", '"3.1"', 0),
+                                     ("3.1", '"3.10"', 0)]:
+            lines = [f"echo ran job {logged}", by_sdk % stated]
+            for ordered in (lines, lines[::-1]):
+                self.play_app(code, shell(*ordered, facts=JOB_RAN), check=ONCE)
+        self.play_app(0, shell("echo ran job 1.1", "echo ran job 1.10", facts=JOB_RAN), check=ONCE)
 
     def test_the_events_of_one_instant_keep_their_order(self):
         ways = {"l": "echo ran job %d", "e": "echo ran job %d >&2",
