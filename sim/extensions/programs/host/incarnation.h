@@ -67,6 +67,7 @@ class HostedIncarnation {
   Time now() const { return monotonic_; }
   SocketTable& sockets() { return sockets_; }
   std::string take_output() { return program_.take_output(); }
+  std::vector<std::string_view> unfinished_lines() const { return program_.unfinished_lines(); }
   std::optional<Duration> sleep() const { return program_.sleep(); }
   // Whether the program has synced a file in this incarnation.
   bool has_synced() const { return program_.last_ticket() > 0; }

@@ -146,6 +146,14 @@ std::string Stepper::run(Time wall, Time monotonic, bool wakes) {
   return lines;
 }
 
+std::vector<std::string_view> Stepper::unfinished_lines() const {
+  std::vector<std::string_view> lines{output_};
+  for (const auto& [stream, text] : unfinished_line_by_stream_) {
+    if (stream < 0) lines.push_back(text);
+  }
+  return lines;
+}
+
 // A program that sends in a loop would keep the run at one moment for hours.
 void Stepper::count_lines(std::string_view lines) {
   constexpr std::int64_t most = 15'000, second = 1'000'000'000;

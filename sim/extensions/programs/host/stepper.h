@@ -32,6 +32,8 @@ class Stepper {
   std::string take_log();
   // After an error of run(): all that it would have returned.
   std::string take_output() { return std::exchange(output_, {}); }
+  // The beginnings of the lines that the program itself has yet to finish.
+  std::vector<std::string_view> unfinished_lines() const;
   // Returns the stream of each line in that output which a template's command has written, by the
   // offset of the line's end. See control_command_output.
   std::map<std::size_t, std::int64_t> take_streams_of_lines() {

@@ -221,6 +221,7 @@ class ServerChannel final : public Channel {
       if (!line.empty()) write_line(line, line_end, lines, w);
     }
     lines.end_array();
+    read_unfinished_lines();
     incarnation_->write_effects(w);
     for (const std::string& file : incarnation_->take_opened_files()) note_use(unopened(file));
     watch_port();
@@ -252,6 +253,20 @@ class ServerChannel final : public Channel {
       kept.insert(0, commands_.read_output(stream_of(line_end), kept));
     }
     log.begin_array().value(visible(kept)).value(read_line(line, line_end, effects)).end_array();
+  }
+
+  // The rest of a line may never come. Its beginning is forbidden if no more text could mend it,
+  // which a further letter stands for.
+  void read_unfinished_lines() {
+    for (const auto& [name, regex, at] : spec_.never_logs.members) {
+      for (const std::string_view text : incarnation_->unfinished_lines()) {
+        const std::string line =
+            without_tabs(without_colours(utf8(text.substr(0, longest_log_line))));
+        if (!line.empty() && regex.search(line) && regex.search(line + 'x') &&
+            seen_.forbidden_beginnings.insert(name).second)
+          forbidden_.try_emplace(name, excerpt(piece_without_secrets(line)));
+      }
+    }
   }
 
   void watch_readiness() {
@@ -357,6 +372,7 @@ class ServerChannel final : public Channel {
     bool has_listened = false, has_ended = false;
     RecentOutput recent_output;
     CopiedEvents events;
+    std::set<std::string> forbidden_beginnings;  // These are names of `never_logs`.
   } seen_;
   std::vector<std::uint32_t> reached_goals_;  // These index ServerSpec::coverage, for one answer.
   // These are names or addresses, from the last list of an answer.

@@ -36,6 +36,12 @@ class Lines(ServerCase):
                       never_logs={"panic": "PANIC"})
         self.play(alone(group), 0)
 
+    def test_a_line_is_forbidden_before_it_ends_unless_its_rest_could_mend_it(self):
+        forbidden = {"panic": "PANIC", "error": "^errors: 1$"}
+        for place in ("", ">>/var/log/a.log"):
+            self.play(alone(shell(f"sleep 1; printf PANIC {place}", never_logs=forbidden)), 1)
+        self.play(alone(shell("printf 'errors: 1'; sleep 1; echo 0", never_logs=forbidden)), 0)
+
     def test_colours_do_not_defeat_a_pattern(self):
         group = shell(r"sleep 1; printf '\033[1;31mERROR\033[0m: lost\n'",
                       never_logs={"loss": "^ERROR: lost$"})
