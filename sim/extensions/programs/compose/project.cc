@@ -282,9 +282,6 @@ class ProjectReader {
       remark(volume.at, volume.target, Fate::ignored, why);
     };
     if (volume.kind != Mount::Kind::volume) return;
-    if (!volume.source.empty() &&
-        (lies_in(volume.target, "/run") || lies_in(volume.target, "/var/run")))
-      refuse_place("a node keeps this folder in memory, and a power loss empties it");
     for (const Mount& other : service.mounts) {
       if (other.kind == Mount::Kind::bind && lies_in(volume.target, other.target))
         refuse_place("the mounted folder around it hides what the image has there");

@@ -139,7 +139,7 @@ class ScenarioWriter {
     if (!service.working_directory.empty())
       w_.member("working_directory", service.working_directory);
     write_environment(service);
-    write_mounts(service, image);
+    write_mounts(service);
     write_host_names(service);
     write_start(service, image.defaults());
     w_.end_object();
@@ -166,20 +166,26 @@ class ScenarioWriter {
     w_.end_object();
   }
 
-  // A volume begins with what the image has there. Docker makes the missing source of a mount.
-  void write_mounts(const Service& service, const Image& image) {
+  // Docker makes the missing source of a mount, as a folder.
+  void write_mounts(const Service& service) {
     std::map<std::string, Words> files;
     std::map<std::string, std::string> real_files;
+    Words volumes;
     for (const Mount& mount : service.mounts) {
       std::error_code ignored;
       if (mount.kind == Mount::Kind::text) {
         files[mount.target] = lines_of(literal(mount.source, service));
-      } else if (mount.kind == Mount::Kind::bind && fs::exists(mount.source, ignored)) {
+        continue;
+      }
+      if (mount.kind == Mount::Kind::bind && fs::exists(mount.source, ignored)) {
         real_files[mount.target] = fs::proximate(mount.source, answers_.folder);
-      } else if (mount.kind == Mount::Kind::bind || image.find(mount.target) == nullptr) {
+        if (!fs::is_directory(mount.source, ignored)) continue;
+      } else if (mount.kind == Mount::Kind::bind) {
         files[fs::path(mount.target) / ""] = {};
       }
+      volumes.push_back(mount.target);
     }
+    if (!volumes.empty()) write_json(w_.key("volumes"), volumes);
     if (service.name == tested_service_) files.merge(files_of_test(service));
     if (!real_files.empty()) {
       w_.key("real_files").begin_object();

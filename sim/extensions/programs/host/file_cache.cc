@@ -73,6 +73,11 @@ std::int64_t inode_at(const std::string& path) {
   return static_cast<std::int64_t>(status_of(path).st_ino);
 }
 
+std::int64_t time_in_image(std::int64_t seconds) {
+  constexpr std::int64_t second = 1'000'000'000, latest = 9'000'000'000;
+  return std::clamp<std::int64_t>(seconds, 0, latest) * second;
+}
+
 // The attributes of a file that was there before the run. The mode 0 stands for the usual one.
 FileAttributes first_attributes(std::uint64_t number, bool is_folder, std::uint32_t mode = 0) {
   constexpr std::int64_t time = std::int64_t{first_second} * 1'000'000'000;
@@ -106,8 +111,12 @@ std::vector<FileChange> FileCache::install(const std::vector<InstalledFile>& fil
     const std::uint64_t number = is_folder ? folders[parent_of(file.path)] : add(file.path, false);
     const std::uint32_t mode = file.mode == 0 && file.text.starts_with("#!") ? 0755 : file.mode;
     FileAttributes& attributes = attributes_[number] = first_attributes(number, is_folder, mode);
-    if (!file.key.empty())
-      std::tie(attributes.user, attributes.group) = std::pair(owner_.user, owner_.group);
+    if (file.origin) {
+      std::tie(attributes.user, attributes.group) = std::tie(file.origin->user, file.origin->group);
+      attributes.modified = time_in_image(file.origin->modified);
+    } else if (!file.key.empty()) {
+      std::tie(attributes.user, attributes.group) = std::tie(owner_.user, owner_.group);
+    }
     if (is_folder) continue;
     changes.push_back({.file = number, .bytes = file.text});
     if (!file.key.empty()) unopened_[number] = file.key;
@@ -118,6 +127,7 @@ std::vector<FileChange> FileCache::install(const std::vector<InstalledFile>& fil
 // The constructor delegates, so that an error still runs the destructor.
 FileCache::FileCache(const MachineSetup& setup, const NodeDisk& disk, Owner owner) : FileCache() {
   owner_ = owner;
+  tmpfs_folders_ = setup.tmpfs_folders;
   is_ext4_ = setup.file_system == FileSystem::ext4;
   DiskImage installed, changed = disk.durable;
   installed.add(install(setup.files));
@@ -438,8 +448,7 @@ bool FileCache::has_changed_name(const std::string& path) const {
 }
 
 void FileCache::note_image_file(const ImageFile& file) {
-  constexpr std::int64_t second = 1'000'000'000, latest = 9'000'000'000;
-  const std::int64_t time = std::clamp<std::int64_t>(file.modified, 0, latest) * second;
+  const std::int64_t time = time_in_image(file.modified);
   const std::uint64_t number = image_numbers + file.number;
   attributes_.try_emplace(number, number, file.mode, time, time, file.user, file.group);
 }
@@ -498,7 +507,14 @@ void FileCache::note_opening(const std::string& path, std::int64_t inode) {
   if (const auto first = unopened_.extract(number_of(inode))) opened_.push_back(first.mapped());
 }
 
+bool FileCache::lies_in_tmpfs(std::string_view path) const {
+  return std::ranges::any_of(tmpfs_folders_, [&](const std::string& folder) {
+    return path.starts_with(folder) && path.substr(folder.size()).starts_with('/');
+  });
+}
+
 void FileCache::cache(FileChange change) {
+  change.is_in_memory = lies_in_tmpfs(change.path);
   if (change.has_failed) return failed_.push_back(std::move(change));
   if ((cached_bytes_ += change.bytes.size()) > disk_size)
     throw ProgramError{not_covered, ": it has written more than 1 GiB that it has not synced"};
@@ -570,7 +586,7 @@ void FileCache::set_time(Time now) {
 
 void FileCache::sync_changes(std::uint64_t number) {
   for (FileChange& change : std::exchange(cache_[number], {})) {
-    if (change.is_in_memory()) {
+    if (change.is_in_memory) {
       cache_[number].push_back(std::move(change));
       continue;
     }
@@ -593,7 +609,7 @@ void FileCache::sync_folder(const std::string& folder) {
     if (is_inside(names[i]) && names[i].follows_all_names()) needed = i;
   }
   for (std::size_t i = 0; i < names.size(); ++i) {
-    const bool is_synced = (i < needed || is_inside(names[i])) && !names[i].is_in_memory();
+    const bool is_synced = (i < needed || is_inside(names[i])) && !names[i].is_in_memory;
     std::vector<FileChange>& place = is_synced ? synced_ : cache_[0];
     place.push_back(std::move(names[i]));
   }
@@ -637,8 +653,9 @@ std::vector<FileChange> FileCache::peek_at_cache() const {
     const std::string content = read_bytes(file.descriptor, 0, old.size());
     for (std::size_t at = 0; at < content.size(); at += page_size) {
       std::string page = content.substr(at, page_size);
-      if (old.compare(at, page_size, page) != 0)
-        changes.push_back({FileChange::Kind::write, number, file.path, now_, at, std::move(page)});
+      if (old.compare(at, page_size, page) == 0) continue;
+      changes.push_back({FileChange::Kind::write, number, file.path, now_, at, std::move(page)});
+      changes.back().is_in_memory = lies_in_tmpfs(file.path);
     }
   }
   return changes;

@@ -126,6 +126,7 @@ class FileCache {
   void drop_name(std::uint64_t number);
   void rename_paths(const std::string& old_folder, const std::string& new_folder);
   std::string entry_of(const std::string& path) const;
+  bool lies_in_tmpfs(std::string_view path) const;
   void cache(FileChange change);
   void cache_write(std::uint64_t number, std::uint64_t at, std::string_view bytes);
   void compare_mapping(std::uint64_t number);
@@ -133,6 +134,7 @@ class FileCache {
   void sync_folder(const std::string& folder);
 
   std::string folder_;
+  std::vector<std::string> tmpfs_folders_;
   bool is_ext4_ = false;
   bool has_written_ = false;
   bool has_links_ = false;

@@ -45,7 +45,7 @@ class Writeback {
       : is_ordered_(system == FileSystem::ext4), now_(now), draws_(draws) {}
 
   void add(const FileChange& change) {
-    if (change.is_in_memory()) return;
+    if (change.is_in_memory) return;
     decide(change);
     paths_.resize(undone_.size(), change.path);
     if (change.kind == FileChange::Kind::name) is_removed_[change.path] = change.added.empty();
@@ -231,7 +231,7 @@ std::vector<UnsyncedFile> unsynced_files_in(std::span<const FileChange> cache, T
   std::map<std::string, UnsyncedFile> files;
   std::map<std::string, std::vector<std::pair<std::uint64_t, std::uint64_t>>> written;
   for (const FileChange& change : cache) {
-    if (change.is_in_memory() || change.survives_any_power_loss(now)) continue;
+    if (change.is_in_memory || change.survives_any_power_loss(now)) continue;
     UnsyncedFile& file = files[change.path];
     if (change.kind == FileChange::Kind::size) file.is_resized = true;
     if (change.kind == FileChange::Kind::write)

@@ -21,10 +21,6 @@ namespace ballast::external {
 // Linux writes a dirty page back after this time (vm.dirty_expire_centisecs).
 inline constexpr Duration writeback_age{30'000'000'000};
 
-inline bool lies_in_tmpfs(std::string_view path) {
-  return path.starts_with("/run/") || path.starts_with("/dev/shm/");
-}
-
 // Files and folders have numbers. An *entry* is a name in a folder: "7/log" in the program's folder
 // 7, or a whole path in a folder of the machine. So renaming a folder changes one entry.
 struct FileChange {
@@ -44,12 +40,12 @@ struct FileChange {
   std::string removed = {};
   bool has_failed =
       false;  // write: a sync has failed, so the bytes can be read but never reach the disk
+  // The file lies in a tmpfs. No sync writes the change, and a power loss undoes it.
+  bool is_in_memory = false;
 
   bool is_written_back(Time now) const { return now - made >= writeback_age; }
-  // /run and /dev/shm are a tmpfs. No sync writes their changes, and a power loss undoes them all.
-  bool is_in_memory() const { return lies_in_tmpfs(path); }
   bool survives_any_power_loss(Time now) const {
-    return is_written_back(now) && !has_failed && !is_in_memory();
+    return is_written_back(now) && !has_failed && !is_in_memory;
   }
   // Whether this reaches the disk only after all earlier changes of names. Otherwise a file could
   // be left in a folder that does not exist.

@@ -9,6 +9,7 @@
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/host/images.h"
+#include "sim/extensions/programs/host/volumes.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/scenario/programs.h"
 
@@ -82,6 +83,8 @@ void move_to_places(std::vector<InstalledFile>& files, const Launch& launch, con
 MachineSetup on_image(MachineSetup setup, const Launch& launch) {
   const Image* image = Image::of(launch);
   if (image == nullptr) return setup;
+  // In a container, /run lies on the disk.
+  setup.tmpfs_folders = {"/dev/shm", parent_of(BALLAST_BYTECODE_DIRECTORY)};
   setup.files.insert(setup.files.begin(), {working_folder_of(launch) + '/', ""});
   move_to_places(setup.files, launch, *image);
   move_to_places(setup.replaced_files, launch, *image);
@@ -123,7 +126,7 @@ std::vector<std::string> damage_files(FileCache& files, const Value& boot) {
 
 MachineSetup completed(MachineSetup setup, const Launch& launch) {
   setup = with_real_copies(with_runner(std::move(setup)), launch);
-  return with_probe(on_image(std::move(setup), launch), launch);
+  return with_probe(with_volumes(on_image(std::move(setup), launch), launch), launch);
 }
 
 HostedIncarnation::HostedIncarnation(const Launch& launch, const Value& boot, const NodeDisk& disk)

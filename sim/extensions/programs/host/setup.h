@@ -1,6 +1,7 @@
 // The machine of a program that has a network, as the event `boot` describes it to the host.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -38,7 +39,15 @@ struct InstalledFile {
   // The key under which the scenario names the file; empty for one that every node has.
   std::string key = {};
   std::uint32_t mode = 0;  // 0 stands for 0644, or for 0755 if it is a folder or a script
-  BALLAST_DESCRIBE(InstalledFile, path, text, key, mode);
+  // A copy of an image's file keeps these.
+  struct Origin {
+    std::uint32_t user = 0;
+    std::uint32_t group = 0;
+    std::int64_t modified = 0;  // in seconds
+    BALLAST_DESCRIBE(Origin, user, group, modified);
+  };
+  std::optional<Origin> origin = {};
+  BALLAST_DESCRIBE(InstalledFile, path, text, key, mode, origin);
 };
 
 // The absolute path under which a program sees a file that its scenario names.
@@ -67,8 +76,11 @@ struct MachineSetup {
   // The values of Launch::variables in their order, with the placeholders filled in.
   std::vector<std::string> variable_values = {};
   bool runs_commands = false;  // The node has a probe, or commands of a template; see runner.c.
+  // Each of these folders is a file system of its own, so no rename leads into it or out of it.
+  std::vector<std::string> volumes = {};
+  std::vector<std::string> tmpfs_folders = {"/dev/shm", "/run"};
   BALLAST_DESCRIBE(MachineSetup, host_name, command, addresses, files, file_system, real_files,
-                   replaced_files, variable_values, runs_commands);
+                   replaced_files, variable_values, runs_commands, volumes, tmpfs_folders);
 };
 
 }  // namespace ballast::external

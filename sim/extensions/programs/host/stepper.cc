@@ -104,8 +104,9 @@ void Stepper::start_host(const Launch& launch, const MachineSetup& setup) {
   open_image(shim, shim_image, library_descriptor);
   open_image(host, host_image, host_descriptor);
   open_image(voidstar, voidstar_image, sdk_descriptor);
+  const std::string mounts = joined(setup.tmpfs_folders, "\n") + '\n' + joined(setup.volumes, "\n");
   ChildOptions options{{"/proc/self/fd/" + std::to_string(host_descriptor), files_.folder(),
-                        guest.image_root, guest.working_folder, guest.file},
+                        guest.image_root, guest.working_folder, mounts, guest.file},
                        guest.directory,
                        sdk_variables(BALLAST_SDK_DIRECTORY),
                        {their_control_.get(), shim.get(), host.get(), voidstar.get()},

@@ -224,6 +224,7 @@ struct ServerFacts {
 struct ServerSpec {
   Named<FileLines> files;
   RealFileList real_files;
+  std::vector<std::string> volumes;
   Named<std::string> hosts;
   ReadySpec ready;
   std::vector<std::string> after;
@@ -264,6 +265,9 @@ struct ServerSpec {
           "For a server: files and folders of this machine of which each node gets a copy, at the "
           "same path or, with {\"/opt/app\": \"build\"}, at another. Otherwise it sees only "
           "software, and the files that its command names."),
+      field("volumes", &ServerSpec::volumes,
+            "For a server: folders that are file systems of their own, beside those that its image "
+            "declares. Each begins with a copy of what the image has there."),
       field("hosts", &ServerSpec::hosts,
             "For a server: further names and addresses, each with the node or the group that has "
             "it: {\"db1\": \"n1\", \"127.0.0.1:8001\": \"n2\"}. All nodes know them."),

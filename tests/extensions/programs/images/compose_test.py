@@ -55,7 +55,7 @@ def test_the_services_of_a_file_run_with_the_template_of_their_image(allow_progr
     ({"volumes": ["/var/run/docker.sock:/d"]}, "/var/run/docker.sock"), ({"novel": 1}, "novel"),
     ({"deploy": {"mode": "global"}}, "deploy.mode"), ({"command": "echo ${HOME:-x}"}, "$HOME"),
     ({"command": "echo {name}"}, "{name}"), ({"volumes": ["./a:/a", "/a/b"]}, "/a/b"),
-    ({"volumes": ["data:/run/a"]}, "/run/a"), ({"volumes": ["v:/a", "v:/b"]}, "/b"),
+    ({"volumes": ["v:/a", "v:/b"]}, "/b"),
     ({"environment": {"V": 1e22}}, "V"), ({"tmpfs": "/data"}, "tmpfs"),
     ({"volumes": [{"type": "tmpfs", "target": "/data"}]}, "tmpfs")])
 def test_what_a_scenario_lacks_is_refused_until_it_is_accepted(keys, name):

@@ -96,6 +96,29 @@ def test_a_copy_follows_the_links_of_the_image_to_its_place_and_hides_those_with
     assert log() == ["new", "src/conf", "src/lib/own", "nested", "31"]
 
 
+def test_a_volume_is_a_file_system_that_begins_with_a_copy_of_the_images_folder():
+    image({"data/old": folder_entry(uid=70), "data/old/f": {"content": "one\n", "mtime": 5000},
+           "data/old/l": link("f"), "declared/d/x": "", "outside/d/x": ""},
+          Volumes={"/declared/": {}})
+    play({"app": script("""exec 2>/dev/null; : >/tmp/t; : >/fresh/t
+        for each in /data/old /declared/d /outside/d; do
+          before=$(stat -c %i $each); mv $each $each.new
+          [ $before = $(stat -c %i $each.new) ] && echo renamed || echo copied
+        done
+        stat -c %u /data/old.new; stat -c %Y /data/old.new/f; cat /data/old.new/l; ls /data
+        ln /tmp/t /data/t || ln /fresh/t /data/t || echo apart
+        rm /fresh/t; rmdir /fresh || echo busy""", volumes=["/data", "/fresh"])})
+    assert log() == ["renamed", "renamed", "copied", "70", "5000", "one", "old.new", "apart", "busy"]
+
+
+def test_a_power_loss_keeps_what_was_synced_in_a_volume_and_in_run():
+    image({"data/old/f": "", "run": folder_entry()})
+    play({"app": script("""[ -e /run/pid ] && ls /data && sleep 999
+        mv /data/old /data/new; : >/run/pid; sync""", volumes=["/data"])},
+         faults=[{"at": "2s", "crash": 1, "for": "1s"}])
+    assert log() == ["new"]
+
+
 @pytest.mark.parametrize("shell", ["busybox", "tini"])
 def test_a_crash_behind_busybox_or_an_init_is_the_end_of_the_server(shell):
     image({"opt/" + shell: pathlib.Path(shutil.which("sh")).read_bytes(),

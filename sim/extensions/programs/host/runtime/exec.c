@@ -186,8 +186,9 @@ __attribute__((used)) void start_host(long* stack) {
   start_timerfd();
   start_scheduler(next_random(&seed));
   start_paths(words[1], words[2], words[3]);
+  start_mounts(words[4]);
   start_users();
-  const long error = prepare_command(words[4], words + 5, environment);
+  const long error = prepare_command(words[5], words + 6, environment);
   if (error == -ENOEXEC) refuse("it is not built for Linux on x86-64, and has no #! line", "");
   if (error != 0) refuse("there is no executable file ", command.arguments[0]);
   const long entry = load_command();

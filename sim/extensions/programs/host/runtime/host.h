@@ -548,6 +548,8 @@ extern Text guest_program, guest_directory;
 extern bool has_image;
 // The last two are empty without an image.
 void start_paths(const char* private_folder, const char* image, const char* working_folder);
+// Takes the folders that are file systems of their own, one in each line.
+void start_mounts(const char* lines);
 // Sets guest_program, which /proc/self/exe leads to.
 void set_program(const Path* path);
 // Both follow the symbolic links of the node and its image, but the second not at the last name.

@@ -6,6 +6,30 @@ static void note_name(const char* added, const char* removed) {
   ask_about((struct ControlQuestion){.what = control_named}, added, removed);
 }
 
+// These paths follow each other, each with its zero byte.
+static Text mount_points;
+
+void start_mounts(const char* lines) {
+  append(&mount_points, lines);
+  if (mount_points.is_cut) refuse("the paths of its volumes are too long", "");
+  for (size_t i = 0; i < mount_points.size; ++i) {
+    if (mount_points.chars[i] == '\n') mount_points.chars[i] = 0;
+  }
+}
+
+// Returns the innermost mount point around a path, which for the root is the empty text.
+static const char* mount_of(const Path* path) {
+  const char* found = "";
+  for (const char* each = mount_points.chars; *each != 0; each += length_of(each) + 1) {
+    if (lies_in(path->guest.chars, each) && length_of(each) > length_of(found)) found = each;
+  }
+  return found;
+}
+
+static bool is_mount_point(const Path* path) {
+  return compare(path->guest.chars, mount_of(path)) == 0;
+}
+
 // Finds a file whose name the node may change.
 static long resolve_own(int directory_descriptor, const char* name, Path* path) {
   const long error = resolve_name(directory_descriptor, name, path);
@@ -32,6 +56,7 @@ long do_mkdirat(int directory_descriptor, const char* name, int mode) {
 long do_unlinkat(int directory_descriptor, const char* name, int flags) {
   Path path;
   long error = resolve_own(directory_descriptor, name, &path);
+  if (error == 0 && (flags & AT_REMOVEDIR) && is_mount_point(&path)) error = -EBUSY;
   if (error == 0 && path.image_file != 0) error = check_removal(&path, flags & AT_REMOVEDIR);
   if (error == 0 && path.image_file != 0) error = prepare_own(&path);
   if (error != 0) return error;
@@ -42,11 +67,6 @@ long do_unlinkat(int directory_descriptor, const char* name, int flags) {
   forget_image_file(&path);
   notify_of_removal(&path, &removed);
   return 0;
-}
-
-// See FileChange::is_in_memory().
-static bool lies_in_tmpfs(const Path* path) {
-  return starts_with(path->guest.chars, "/run/") || starts_with(path->guest.chars, "/dev/shm/");
 }
 
 // Returns the error for giving a file the name of one of the image or the machine.
@@ -65,7 +85,8 @@ static long name_anew(long call, int from_directory, const char* from, int to_di
   if (error == 0) error = resolve_name(to_directory, to, &new);
   if (error == 0 && simulator.is_confined && shared_type(&new) != 0)
     error = check_replacement(&old, &new, call != SYS_linkat && flags == 0);
-  if (error == 0 && lies_in_tmpfs(&old) != lies_in_tmpfs(&new)) error = -EXDEV;
+  if (error == 0 && (is_mount_point(&old) || is_mount_point(&new))) error = -EBUSY;
+  if (error == 0 && compare(mount_of(&old), mount_of(&new)) != 0) error = -EXDEV;
   if (error == 0) error = prepare_own(&new);
   if (error != 0) return error;
   const struct stat replaced = status_for_watches(&new);
