@@ -362,6 +362,7 @@ class Balancer : public WithMutants<Balancer> {
   void stop_waiting(PendingRequest& pending);
   bool is_bound_to_endpoint(const PendingRequest& pending) const;
   void serve_queue(Step<Balancer>& step);
+  void close_surplus_connection(Step<Balancer>& step);
   bool has_usable_connection(const PendingRequest& pending) const;
   bool use_long_lived_connection(PendingRequest& pending, Step<Balancer>& step);
   void open_long_lived_connection(const PendingRequest& pending, std::uint32_t endpoint);
@@ -427,6 +428,7 @@ class Balancer : public WithMutants<Balancer> {
   // queued_requests_ counts only those that still wait.
   std::deque<Ticket> queue_;
   std::uint64_t queued_requests_ = 0;
+  bool is_queue_stalled_ = false;  // See the option takeover_stalls_queue.
   std::uint64_t outstanding_attempts_ = 0;
   std::deque<Arrival> unaccepted_;  // These wait because of max_accepted.
   LongLivedConnections long_lived_connections_;

@@ -205,11 +205,15 @@ void Balancer::refresh_members(Step<Balancer>& step) {
       Ratio{count, std::max<std::size_t>(members_.size(), 1)} < config_.panic_threshold;
   const std::size_t in_use = members_in_use();
   bool changed = false;
+  bool has_lost_member = false;
+  bool has_new_backup = false;
   for (std::size_t i = 0; i < members_.size(); ++i) {
     Member& member = members_[i];
     const bool up = (panic && is_enabled_and_started(i)) || (i < in_use && is_available(i));
     if (up == member.up) continue;
     changed = true;
+    has_lost_member |= !up && !is_available(i);
+    has_new_backup |= up && i + config_.backups >= members_.size();
     // The endpoint keeps its load. candidate_index still refers to the old candidates.
     if (!up) {
       member.load_while_down = candidates_[member.candidate_index].active;
@@ -220,7 +224,10 @@ void Balancer::refresh_members(Step<Balancer>& step) {
     member.up = hosts_[i].up = up;
     step.observe(HealthSet{member.node, up});
   }
-  if (changed) rebuild_candidates(step);
+  if (!changed) return;
+  is_queue_stalled_ =
+      config_.takeover_stalls_queue && has_lost_member && has_new_backup && queued_requests_ > 0;
+  rebuild_candidates(step);
 }
 
 void Balancer::rebuild_candidates(Step<Balancer>& step) {

@@ -26,6 +26,7 @@ const FailureCause max_queue_reached{FailureReason::queue_full, "max_queue"};
 // hashed request waits for its own endpoint.
 void Balancer::route(PendingRequest& pending, Step<Balancer>& step) {
   if (config_.connections && use_long_lived_connection(pending, step)) return;
+  if (is_queue_stalled_) return enqueue(pending, no_endpoint, step);
   const bool has_limits = config_.limits_connections();
   excluded_.clear();
   if (has_limits || config_.falls_back_to_backups() ||
@@ -213,7 +214,7 @@ void Balancer::enqueue(PendingRequest& pending, std::uint32_t endpoint, Step<Bal
 void Balancer::stop_waiting(PendingRequest& pending) {
   if (std::exchange(pending.counts_as_load, false)) --load_of(pending.bound_endpoint);
   if (!std::exchange(pending.is_queued, false)) return;
-  --queued_requests_;
+  if (--queued_requests_ == 0) is_queue_stalled_ = false;
   if (pending.bound_endpoint != no_endpoint) --members_[pending.bound_endpoint].queued;
 }
 
@@ -225,7 +226,9 @@ bool Balancer::is_bound_to_endpoint(const PendingRequest& pending) const {
 
 // An endpoint with room takes the oldest request that is not bound to another one.
 void Balancer::serve_queue(Step<Balancer>& step) {
-  const auto has_room = [&](const balancing::Candidate& each) { return !is_full(each.endpoint); };
+  const auto has_room = [&](const balancing::Candidate& each) {
+    return !is_queue_stalled_ && !is_full(each.endpoint);
+  };
   auto with_room = std::ranges::find_if(candidates_, has_room);
   const bool has_queue_at_down_endpoint =
       std::ranges::any_of(members_, [](const Member& each) { return !each.up && each.queued > 0; });
@@ -289,9 +292,26 @@ void Balancer::release_tcp_connection(const Attempt& attempt, Step<Balancer>& st
   if (users.client || !users.attempts.empty()) return;
   connection_users_.take(attempt.connection);
   auto& idle_connections = members_[attempt.endpoint].idle_connections;
-  const bool is_kept =
-      attempt.is_answered && !config_.connections && idle_connections.size() < config_.keepalive;
-  is_kept ? idle_connections.push_back({attempt.connection, now_}) : step.close(attempt.connection);
+  const bool has_room = config_.shares_keepalive || idle_connections.size() < config_.keepalive;
+  if (!attempt.is_answered || config_.connections || !has_room)
+    return step.close(attempt.connection);
+  idle_connections.push_back({attempt.connection, now_});
+  if (config_.shares_keepalive) close_surplus_connection(step);
+}
+
+// Closes the connection that has been idle longest, if all endpoints together have too many.
+void Balancer::close_surplus_connection(Step<Balancer>& step) {
+  std::size_t count = 0;
+  std::vector<IdleConnection>* oldest = nullptr;
+  for (Member& member : members_) {
+    std::vector<IdleConnection>& own = member.idle_connections;
+    count += own.size();
+    if (!own.empty() && (oldest == nullptr || own.front().since < oldest->front().since))
+      oldest = &own;
+  }
+  if (count <= config_.keepalive) return;
+  step.close(oldest->front().id);
+  oldest->erase(oldest->begin());
 }
 
 // No later attempt uses a connection that has failed.

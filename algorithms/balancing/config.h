@@ -73,6 +73,7 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
   std::uint32_t backups = 0;
   // Whether all backups take over together, or only the first that is up.
   bool all_backups = false;
+  bool takeover_stalls_queue = false;
   std::vector<NodeId> disabled;
   std::uint64_t probe_successes = 1;
   ProbeSchedule probe_schedule = ProbeSchedule::rounds;
@@ -92,6 +93,7 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
   std::optional<ConnectionOptions> connections;
   // Up to this many idle connections to each endpoint stay open.
   std::uint32_t keepalive = 0;
+  bool shares_keepalive = false;
   std::optional<Duration> keepalive_timeout;
   ProbeType probe_type = ProbeType::status;
   // With this option, failed requests count against an endpoint's probes.
@@ -447,11 +449,23 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
           .under("Overload")
           .at_least(0)
           .applies(with_queue),
+      field("takeover_stalls_queue", &BalancerConfig::takeover_stalls_queue,
+            "Whether requests that wait when backups take over go on waiting, with all later ones, "
+            "until they have timed out or another endpoint is up. So does HAProxy 2.6 with "
+            "roundrobin, static-rr and first.")
+          .under("Overload")
+          .applies(with_queue)
+          .only_if(&BalancerConfig::backups, "backups is 0"),
       field("keepalive", &BalancerConfig::keepalive,
             "Over TCP: how many idle connections to each endpoint are kept for later requests. "
             "With 0, each attempt opens a connection, which takes a round trip.")
           .under("Connections")
           .only_if([](auto& c) { return !c.connections; }, "each client has its own connections"),
+      field("shares_keepalive", &BalancerConfig::shares_keepalive,
+            "Whether keepalive counts the connections to all endpoints together, as in nginx. The "
+            "one that has been idle longest then gives way.")
+          .under("Connections")
+          .only_if(&BalancerConfig::keepalive, "keepalive is 0"),
       field("keepalive_timeout", &BalancerConfig::keepalive_timeout,
             "A connection that has been idle for this long is not used again. Keep it below the "
             "endpoints' own.")

@@ -253,6 +253,7 @@ class Backend {
       choose_timeout_of_tcp(frontend.client_timeout);
     } else {
       read_reuse(frontend);
+      read_takeover();
     }
     if (mode != nullptr) {
       if (!is_among(mode->word(1), "tcp http")) draft_.reject(*mode, mode->word(1), "tcp or http");
@@ -310,6 +311,17 @@ class Backend {
     for (const Directive* line : {reuse, closing}) {
       if (line != nullptr) draft_.note(*line, Fate::taken, "a connection for each request");
     }
+  }
+
+  // Only a server that finishes a request or comes up takes from the backend's queue. These
+  // policies send no new request past that queue, so an idle backup gets none.
+  void read_takeover() {
+    const Directive* balance = last_["balance"];
+    const bool waits_in_turn = balance == nullptr || balance->word(1).empty() ||
+                               is_among(balance->word(1), "roundrobin static-rr first");
+    if (waits_in_turn && std::ranges::any_of(draft_.servers, &Server::is_backup) &&
+        std::ranges::any_of(draft_.servers, &Server::max_connections))
+      draft_.set("takeover_stalls_queue", "true");
   }
 
   // Further clients wait until they are accepted, and no timeout of HAProxy runs for them.

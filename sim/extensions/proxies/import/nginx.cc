@@ -197,7 +197,7 @@ void read_upstream_line(const Directive& line, bool reuses, Draft& draft) {
     draft.take(
         line, name,
         std::to_string(std::min<std::uint64_t>(draft.number(line, line.word(1)), 1'000'000)));
-    draft.note(line, Fate::approximated, "for each server");
+    draft.set("shares_keepalive", "true", line.at.line);
   } else if (name == "keepalive_time" && line.word(1) == "1h") {
     draft.note(line, Fate::harmless, "is the default");
   } else if (name == "keepalive_time") {

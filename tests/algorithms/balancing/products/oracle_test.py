@@ -75,6 +75,11 @@ RULES = [
     case_of("haproxy: maxqueue, leastconn",
             "balance leastconn; default-server maxconn 1 maxqueue 5; timeout queue 1s", "freeze",
             service=0.12),
+    *(case_of(f"haproxy: a backup takes over a queue, {policy}",
+              f"balance {policy}; default-server check inter 500ms maxconn 2; timeout connect 4s; "
+              "timeout server 2s; timeout queue 5s; retries 1; option redispatch", "lose",
+              weights=(1, 1), victims=(1,), backups=1, lasts=3.2)
+      for policy in ("roundrobin", "first", "leastconn")),
     case_of("haproxy: disable-l7-retry",
             "retry-on 503; option redispatch; http-request disable-l7-retry if METH_POST", "503",
             posts=True),
@@ -87,6 +92,9 @@ RULES = [
     case_of("nginx: non_idempotent",
             "proxy_read_timeout 2s; proxy_next_upstream timeout non_idempotent", "freeze",
             posts=True),
+    case_of("nginx: keepalive counts the connections to all servers",
+            REUSE.replace("8", "2") + "; proxy_connect_timeout 300ms; default-server max_fails=0",
+            "lose", victims=(1, 2), service=0.2),
     *(case_of(f"nginx: the server closes idle connections, {name}",
               f"{REUSE}; default-server max_fails=0; {more}", idle=0.1, latency=0.01, **rest)
       for name, more, rest in [("POST", "", {"posts": True}), ("GET", "", {"weights": (1,)}),
@@ -115,7 +123,8 @@ def random_case(seed):
         case = case_of(f"{product}: seed {seed}", "", text=text, weights=weights, backups=backups,
                        fault=one("kill", "freeze", "lose", "503", "unavailable"),
                        service=one(0.02, 0.05, 0.1), lasts=one(1.45, 3.2, 8.1),
-                       victims=one((1,), (1,), (2,), (1, 2)), posts=one(False, False, True))
+                       victims=one((1,), (1,), (2,), (1, 2)), posts=one(False, False, True),
+                       trials=9 if "random" in text else 3)  # The two sides draw other numbers.
         if is_valid(case):
             return case
     raise AssertionError(f"{product} refuses every file, such as:\n{text}")
