@@ -48,10 +48,14 @@ class RuleNotes {
                      hint(selector));
     }
     if (const Expression* idle = lacks_second_sample(rule.expr.root)) {
-      notes_.add("range_too_short", setting,
-                 formatted("{}takes {} over {}, which has one sample at most: the scrapes are {} "
-                           "apart; set interval to that of your Prometheus",
-                           subject, idle->word, idle->operands[0].range, config_.interval));
+      const Expression& range = idle->operands[0];
+      const bool has_step = range.step > Duration{};
+      notes_.add(
+          "range_too_short", setting,
+          formatted("{}takes {} over {}, which has one sample at most: the {} are {} apart{}",
+                    subject, idle->word, range.range, has_step ? "steps" : "scrapes",
+                    spacing_of(range),
+                    has_step ? "" : "; set interval to that of your Prometheus"));
     }
     if (!rule.alert.empty() && rule.has_other_templates()) {
       notes_.add("template_not_expanded", setting,
@@ -108,13 +112,18 @@ class RuleNotes {
  private:
   static std::string name_of_rule(const Rule& rule) { return visible(rule.alert + rule.record); }
 
+  // The time between two samples of a range selector or a subquery.
+  Duration spacing_of(const Expression& range) const {
+    return range.step > Duration{} ? range.step : config_.interval;
+  }
+
   // Returns a call whose function needs two samples, and whose range never has them, or null.
   const Expression* lacks_second_sample(const Expression& e) const {
     constexpr std::string_view functions[] = {"rate",           "irate",   "increase",
                                               "delta",          "idelta",  "deriv",
                                               "predict_linear", "changes", "resets"};
     if (e.kind == Expression::Kind::function && std::ranges::contains(functions, e.word) &&
-        e.operands[0].kind == Expression::Kind::selector && e.operands[0].range <= config_.interval)
+        e.operands[0].range <= spacing_of(e.operands[0]))
       return &e;
     for (const Expression& operand : e.operands) {
       if (const Expression* found = lacks_second_sample(operand)) return found;

@@ -122,6 +122,7 @@ class Runs(Case):
                 ({"expr": "errors / calls"}, "series_not_exported", "calls"),
                 ({"expr": "label_replace(changes(up[1s]), 'a.b', 'c', 'job', '.*')"},
                  "range_too_short", "changes"),
+                ({"expr": "deriv(sum(up)[1m:1m])"}, "range_too_short", "deriv"),
                 ({"expr": "up ^ 0.5"}, "rule_unsupported", "rules.0.expr"),
                 ({"labels": {"a": "{{ $value }}"}}, "template_not_expanded", "$labels")]:
             rules = json.dumps([{"alert": "InstanceDown", "expr": "up", **rule}])
