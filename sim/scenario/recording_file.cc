@@ -215,9 +215,9 @@ class RequestReader {
     do {
       const bool may_begin_table = good == 0 && bad < max_lines_before_table;
       if (may_begin_table && read_table(needed)) return;
-      if (const std::optional<LoggedRequest> each = parser_->read(file_.line(), unit)) {
-        if (each->has_unknown_times || (each->has_unnamed_times && !options_.formats.empty()))
-          return refuse_unknown_times();
+      const std::optional<LoggedRequest> each = parser_->read(file_.line(), unit);
+      if (each && (!each->has_unnamed_times || options_.formats.empty())) {
+        if (each->has_unknown_times) return refuse_unknown_times();
         if (!each->lacks_unit.empty() && !each->is_own_answer) return refuse_unit(*each);
         add_logged(*each);
       } else {
@@ -229,6 +229,10 @@ class RequestReader {
       return refuse(ErrorCode::missing_key, "no line has the columns that the file's name gives");
     const std::string formats =
         "JSON, a standard format of HAProxy, nginx or Envoy, or one of the replay's formats";
+    if (good == 0 && !options_.formats.empty())
+      return file_.problems().add(
+          ErrorCode::syntax, first_bad,
+          "no line fits the replay's formats, which `import` takes from the configuration");
     if (good == 0) {
       return file_.problems().add(
           ErrorCode::syntax, first_bad,
@@ -284,9 +288,7 @@ class RequestReader {
   void refuse_unknown_times() {
     file_.problems().add(
         ErrorCode::wrong_value, file_.at(),
-        formatted("the times of the line fit {}; {}",
-                  options_.formats.empty() ? "no known format" : "none of the replay's formats",
-                  formats_advice));
+        "the times of the line fit no known format; " + std::string(formats_advice));
   }
 
   void account_for_service_times(std::string_view needed) {

@@ -37,36 +37,34 @@ std::optional<Duration> round_trip_in(Table& table, const Column& column) {
   return time > longest_delay ? std::nullopt : time;
 }
 
-// The units that the titles and the first heading name. A text states one as "(us)" or "[us]", or
-// ends with "in us". Elsewhere the word may mean something else, as in "Latency in the US".
+// The units that the titles and the first heading mention. A text states one as "(us)" or "[us]",
+// or ends with "in us". Elsewhere the word may mean something else, as in "Latency in the US".
 class UnitsOfTitles {
  public:
   void add(std::string_view title) {
-    constexpr std::string_view separators = " \t,;:\"#/()[]";
+    constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyz\u00b5\u03bc";
     const std::string text =
         " " + std::string(title.substr(0, title.find_last_not_of(" \t.,;\"") + 1));
-    for (std::size_t at = 0; (at = text.find_first_not_of(separators, at)) != text.npos;) {
-      const std::string word = text.substr(at, text.find_first_of(separators, at) - at);
+    const std::string small = lower(text);
+    for (std::size_t at = 0; (at = small.find_first_of(letters, at)) != small.npos;) {
+      const std::string word = small.substr(at, small.find_first_not_of(letters, at) - at);
       at += word.size();
-      const std::string plain = plain_heading(word);  // rtt_us has a unit, and us-east-1 has none.
-      const std::string_view unit = unit_named(plain.substr(plain.rfind('_') + 1));
+      const std::string_view unit = unit_named(word);
       if (unit.empty()) continue;
-      mentions_other_than_ms_ |= unit != "ms";
-      if (word == plain && (text.contains(" (" + word + ")") || text.contains(" [" + word + "]") ||
-                            text.ends_with(" in " + word)))
-        stated_.insert(unit);
+      is_stated_[unit] |= text.contains(" (" + word + ")") || text.contains(" [" + word + "]") ||
+                          text.ends_with(" in " + word);
     }
   }
 
   // Bare numbers have this unit. It is empty if the user must name it.
   std::string_view of_numbers() const {
-    if (stated_.size() == 1) return *stated_.begin();
-    return mentions_other_than_ms_ ? "" : "ms";
+    if (is_stated_.empty()) return "ms";
+    const auto [unit, is_stated] = *is_stated_.begin();
+    return is_stated_.size() == 1 && (is_stated || unit == "ms") ? unit : "";
   }
 
  private:
-  std::set<std::string_view> stated_;
-  bool mentions_other_than_ms_ = false;
+  std::map<std::string_view, bool> is_stated_;
 };
 
 RoundTrips read_pings(RecordingLines& file, Table& table, const Column& from, const Column& to,

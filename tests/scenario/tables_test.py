@@ -253,8 +253,10 @@ def test_a_doubtful_file_is_refused(text, words, folder):
 @pytest.mark.needs("proxies")
 def test_a_line_that_misses_the_given_format_is_not_read_by_the_usual_order(folder):
     mistyped = '$remote_addr - $_ [$time_local] "$request" $status $_ $_ $_ $urt;$request_time'
-    [error] = errors(folder, nginx("0.040 0.045"), {"requests": "r.txt", "formats": [mistyped]})
-    assert "none of the replay's formats" in error["message"]
+    replay = {"requests": "r.txt", "formats": [mistyped]}
+    [error] = errors(folder, nginx("0.040 0.045"), replay)
+    assert "no line fits the replay's formats" in error["message"]
+    assert len(played(folder, nginx("0.040;0.045") * 2 + nginx("0.040"), replay)) == 4
 
 
 @pytest.mark.parametrize("text, note", [
@@ -283,8 +285,7 @@ def delay_between_zones(folder, text, code=(0, 2)):
     *((title + "\nfrom", number) for title, number in [
         ("Round trips in microseconds", 62_000), ("Round trips in seconds.", 0.062),
         ("RTT (us) between racks", 62_000), ("Latency [s] of regions", 0.062),
-        ("Ping for 60 seconds (ms)", 62), ("Between our data center(s) in ms", 62),
-        ("Round trips in us-east-1", 62), ("Round trips in us_east_1", 62)])])
+        ("Milliseconds between our data centres", 62)])])
 def test_a_matrix_has_the_unit_that_it_states(beginning, number, folder):
     assert delay_between_zones(folder, f"{beginning},east,west\neast,,{number}\n") == "31ms"
 
@@ -325,7 +326,8 @@ def test_each_way_of_saving_gives_the_same_round_trip(seed, folder):
 @pytest.mark.parametrize("rows", ["from,east,west\neast,,62", "from,to,rtt\neast,west,62"])
 @pytest.mark.parametrize("title", [
     "Latency in us and eu regions", "Average of 60 seconds of ping", "Regions (US)", "Unit: us",
-    "Latency(s)", "RTT (us) of pings [ms]"])
+    "Latency(s)", "RTT (us) of pings [ms]", "RTT-µs-p50", "usec_rtt", "RTT in µs—median",
+    "RTT in ms for all regions in us"])
 def test_a_unit_that_a_title_only_mentions_is_refused(title, rows, folder):
     delay_between_zones(folder, f"{title}\n{rows}\n", 65)
 

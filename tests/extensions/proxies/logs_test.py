@@ -83,7 +83,7 @@ class Logs(simulator.Case):
         command = self.prepare(config.format(""), [line.replace("#", "0").replace("@", own)])
         self.command_error(command, 65, "no_data", source="log")
         config = NGINX.format("log_format a '" + "$a " * 40 + "$msec';")
-        self.command_error(self.prepare(config, ["x " * 5000]), 65, "syntax", "HAProxy",
+        self.command_error(self.prepare(config, ["x " * 5000]), 65, "syntax", "formats",
                            source="log")
 
     def test_a_unit_is_not_guessed(self):
