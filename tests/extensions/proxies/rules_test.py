@@ -156,6 +156,37 @@ class Rules(simulator.Case):
         (self.folder / "p").write_text(file("/a", "/b"))
         self.command_error("import p --out o.json", 64, "missing_argument", "--route", "/b")
 
+    def test_frontends_and_listeners_that_differ_are_a_choice(self):
+        def frontends(first):
+            (self.folder / "p").write_text(
+                f"frontend a\n{first}\ndefault_backend b\nfrontend limited\nrate-limit sessions 5\n"
+                "default_backend b\nbackend b\nserver s 10.0.0.1:80\n")
+
+        frontends("log global")
+        self.command_error("import p --out o.json", 64, "missing_argument", "limited")
+        frontends("http-request redirect scheme https")
+        self.command("import p --out o.json", 2, "rate-limit")
+
+        def listener(*filters):
+            routes = [{"match": {"prefix": "/"}, "route": {"cluster": "c"}}]
+            return {"traffic_direction": "INBOUND", "filter_chains": [{"filters": [{"typed_config": {
+                "common_http_protocol_options": {"idle_timeout": "60s"},
+                "http_filters": [{"name": each} for each in (*filters, "envoy.filters.http.router")],
+                "route_config": {"virtual_hosts": [{"routes": routes}]}}}]}]}
+
+        host = {"endpoint": {"address": {"socket_address": {"address": "10.0.0.1"}}}}
+        cluster = {"name": "c", "load_assignment": {"endpoints": [{"lb_endpoints": [host]}]}}
+        for filters, code in (["envoy.filters.http.fault"], 64), ([], 0):
+            (self.folder / "p").write_text(json.dumps({"static_resources": {
+                "listeners": [listener(), listener(*filters)], "clusters": [cluster]}}, indent=1))
+            self.command("import p --out o.json", code)
+
+    def test_an_error_names_an_include_that_was_not_read(self):
+        for rest, code in ("", 65), ("server { location / { proxy_pass http://pool; } }", 64):
+            (self.folder / "p").write_text(f"events {{}} http {{ include /etc/a.conf; {rest} }}")
+            done = self.ballast("import", "p", "--out", "o.json", code=code)
+            self.assertIn("/etc/a.conf", done.stderr)
+
     def test_an_address_that_gets_the_remaining_traffic_is_a_choice(self):
         (self.folder / "p").write_text(
             "upstream u { server 10.0.0.1; }\nserver { location /api/ { proxy_pass http://u; }\n"

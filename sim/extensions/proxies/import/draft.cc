@@ -56,7 +56,7 @@ bool is_host_name(std::string_view address) {
 std::optional<std::size_t> Draft::choose(const Words& names, Position file,
                                          const std::string& noun) {
   if (names.empty() && problems.empty())
-    problems.add(ErrorCode::no_data, file, "the file has no " + noun);
+    problems.add(ErrorCode::no_data, file, "the file has no " + noun + hint_of_unread_file);
   if (names.empty()) return {};
   const bool is_plain = answers.backend.empty() && names.size() == 1;
   const auto found = is_plain ? names.begin() : std::ranges::find(names, answers.backend);

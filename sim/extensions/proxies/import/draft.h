@@ -88,6 +88,7 @@ struct Draft {
   std::string logged_key = "none";  // the replay's option `key`
   bool is_patroni = false;          // the servers are a primary and its standbys
   Inventory inventory = {};
+  std::string hint_of_unread_file = {};  // This ends each error that such a file may have caused.
 
   // Returns the index of the backend that the user means. `noun` is the product's word for one.
   std::optional<std::size_t> choose(const Words& names, Position file, const std::string& noun);

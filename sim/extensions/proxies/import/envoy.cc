@@ -1,5 +1,6 @@
 // Reads a cluster of Envoy's API v2 or v3: alone, in a bootstrap or in a config dump.
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "sim/base/parse.h"
@@ -190,6 +191,13 @@ const Value* first_usual(const Value& list) {
   return found == list.children.end() ? nullptr : &*found;
 }
 
+bool has_status(const Value& ranges, int status) {
+  return std::ranges::any_of(ranges.children, [&](const Value& range) {
+    return std::atoi(at(range, "start").text.c_str()) <= status &&
+           status < std::atoi(at(range, "end").text.c_str());
+  });
+}
+
 // Takes the fields of the table. Of a list only the first usual element counts.
 void read_fields(const Value& value, const std::string& path, Draft& draft) {
   const Directive line = directive_of(value, path);
@@ -218,6 +226,8 @@ void read_fields(const Value& value, const std::string& path, Draft& draft) {
     draft.take(line, "probe_type",
                json_of(value.key[0] == 't' && !has(value, "receive") ? "connect" : "status"));
     list_as_harmless(at(value, "receive"), draft);
+    const Value& expected = at(value, "expected_statuses");
+    if (has_status(expected, 200) && !has_status(expected, 503)) list_as_harmless(expected, draft);
   } else if (value.is(Value::Kind::array)) {
     for (const Value& each : value.children) {
       if (has_high_priority(each)) {
@@ -475,6 +485,12 @@ void complete_limits(const Value& cluster, Draft& draft) {
       return is_among(each.key, "total_connections max_pending");
     };
     if (std::erase_if(draft.config.parts, is_limit) == 0) return;
+    for (Remark& remark : draft.result.remarks | std::views::values) {
+      if (std::ranges::any_of(remark.reasons, [](const std::string& each) {
+            return is_among(each, "total_connections max_pending");
+          }))
+        remark = {remark.directive, Fate::harmless, {"has no effect over HTTP/2"}};
+    }
     return draft.result.assumed.push_back(
         {"assumed_multiplexing", "over HTTP/2, no request waits for a connection"});
   }
@@ -534,10 +550,27 @@ void read_failure_percentage(const Value& outlier, Draft& draft) {
   }
 }
 
+// Returns the action, and all that is not harmless on the way from `value` down to it. A request
+// passes all filters of a list, but only one of the listeners or routes.
+std::string settings_around(const Value& value, const Value* action) {
+  std::string settings;
+  for (const Value& child : value.children) {
+    if (encloses(child, action)) {
+      settings += settings_around(child, action);
+    } else if (value.is(Value::Kind::array)
+                   ? value.key.ends_with("filters")
+                   : !is_among(child.key, label_keys) &&
+                         rule_for(envoy_rules(), {child.key}).fate != Fate::harmless) {
+      settings += child.key + to_json(child);
+    }
+  }
+  return settings;
+}
+
 // A route that matches any path takes the traffic that the others leave.
-RouteChoice choice_of(const Resources::Route& route) {
+RouteChoice choice_of(const Resources::Route& route, const Value& root) {
   RouteChoice choice{route.action->at, at(*route.action, "stat_prefix").text, false,
-                     to_json(*route.action) + to_json(at(*route.host, "retry_policy"))};
+                     settings_around(root, route.action)};
   for (const Value& entry : at(*route.host, "routes").children) {
     if (!encloses(entry, route.action)) continue;
     const Value& match = at(entry, "match");
@@ -547,7 +580,6 @@ RouteChoice choice_of(const Resources::Route& route) {
       choice.name += at(match, key).text;
     choice.takes_remaining_traffic =
         conditions.size() == 1 && has(match, "prefix") && choice.name.size() <= 1;
-    choice.settings += to_json(at(entry, "typed_per_filter_config"));
   }
   return choice;
 }
@@ -579,7 +611,7 @@ void list_keys(const Value& parent, const std::string& parent_name, const Resour
   for (const Value& child : parent.children) {
     if (is_among(child.key, label_keys) || is_comment_key(child.key)) continue;
     const bool is_in_use =
-        is_read(child) || child.key == "listener_filters" ||
+        is_read(child) || is_among(child.key, "listener_filters common_http_protocol_options") ||
         (is_list && !has_alternatives && std::ranges::any_of(child.children, is_read));
     if (is_in_use || leads_to_chosen(child)) {
       list_keys(child, is_list ? parent_name : child.key, resources, draft);
@@ -590,9 +622,12 @@ void list_keys(const Value& parent, const std::string& parent_name, const Resour
           has_alternatives ? Rule{Fate::harmless, {}, "belongs to another route"}
                            : rule_for(envoy_rules(), {at(child, "name").text}));
     } else {
-      draft.inventory.list(id_of(child),
-                           parent_name.empty() ? child.key : parent_name + "." + child.key,
-                           rule_for(envoy_rules(), {child.key, scalar_text(child)}));
+      const std::string name = parent_name.empty() ? child.key : parent_name + "." + child.key;
+      const Rule& of_name = rule_for(envoy_rules(), {name});
+      draft.inventory.list(id_of(child), name,
+                           of_name.names.contains(name)
+                               ? of_name
+                               : rule_for(envoy_rules(), {child.key, scalar_text(child)}));
     }
   }
 }
@@ -641,7 +676,7 @@ void read_envoy(Value root, Draft& draft) {
 
   const auto [begin, end] = resources.routes.equal_range(draft.result.backend);
   std::vector<RouteChoice> choices;
-  for (auto each = begin; each != end; ++each) choices.push_back(choice_of(each->second));
+  for (auto each = begin; each != end; ++each) choices.push_back(choice_of(each->second, root));
   const auto route =
       choices.empty() ? end : std::next(begin, static_cast<std::ptrdiff_t>(draft.choose(choices)));
   const std::string policy =

@@ -11,7 +11,7 @@ constexpr Rule rules_of_envoy[] = {
     {harmless,
      "admin node stats_* access_log* tracing metadata secrets runtime_key "
      "track_cluster_stats alt_stat_name event_log_path always_log_health_check_failures "
-     "decorator",
+     "decorator traffic_direction",
      "concerns the process, logs and statistics"},
     {harmless, "transport_socket tls_context", "concerns TLS, whose time counts as service time"},
     {harmless,
@@ -52,7 +52,9 @@ constexpr Rule rules_of_envoy[] = {
      "preserve_external_request_id always_set_request_id_in_response request_id_extension "
      "internal_address_config include_*attempt_count* strip_*_host_port",
      "reads or changes headers and framing"},
-    {harmless, "upstream_connection_options ignore_health_on_host_removal idle_timeout:3600s",
+    {harmless,
+     "upstream_connection_options ignore_health_on_host_removal idle_timeout:3600s "
+     "common_http_protocol_options.idle_timeout",
      "concerns idle connections, and hosts that leave"},
     {ignored, "layered_runtime", "its keys may override any setting of the cluster"},
     {ignored, "*jitter*", "the model's intervals have no jitter"},

@@ -552,6 +552,26 @@ Frontend frontend_of(const Section& section, const std::vector<Section>& section
   return frontend;
 }
 
+bool redirects_all(const Directive* line) {
+  const auto is_condition = [](const std::string& word) { return is_among(word, "if unless"); };
+  return keyword_of(*line).back() == "redirect" && std::ranges::none_of(line->words, is_condition);
+}
+
+// Returns all that a frontend says and that is not harmless.
+std::string settings_of(const Frontend& frontend, const std::vector<const Directive*>& lines) {
+  std::string settings;
+  for (const Directive* line : lines) {
+    const auto is_limit = [&](const std::string& word) {
+      return line->words[0] == "bind" && is_among(word, "maxconn backlog");
+    };
+    if (line == frontend.limit || line == frontend.client_timeout || line == frontend.closing ||
+        rule_for(haproxy_rules(), line->words).fate == Fate::ignored ||
+        std::ranges::any_of(line->words, is_limit))
+      settings += joined(line->words, " ") + ";";
+  }
+  return settings;
+}
+
 // Returns the section that takes the clients of the backend: a frontend, or else the backend.
 const Section& entrance_of(const Section& backend, const std::vector<Section>& sections,
                            Draft& draft) {
@@ -560,7 +580,8 @@ const Section& entrance_of(const Section& backend, const std::vector<Section>& s
   for (const Section& section : sections) {
     if (!is_among(section.head.words[0], "frontend listen")) continue;
     bool is_default = &section == &backend, leads_there = is_default;
-    for (const Directive* line : lines_of(section, sections)) {
+    const std::vector<const Directive*> lines = lines_of(section, sections);
+    for (const Directive* line : lines) {
       // A name with % is computed for each request, so it may be that of the backend.
       if (!is_among(line->words[0], "use_backend default_backend") ||
           (line->word(1) != draft.result.backend && !line->word(1).contains('%')))
@@ -568,12 +589,10 @@ const Section& entrance_of(const Section& backend, const std::vector<Section>& s
       leads_there = true;
       is_default |= line->words.size() == 2;
     }
-    if (!leads_there) continue;
-    const auto [limit, timeout, closing] = frontend_of(section, sections, draft);
+    if (!leads_there || std::ranges::any_of(lines, redirects_all)) continue;
     entrances.push_back(&section);
     routes.push_back({section.head.at, section.head.word(1), is_default,
-                      formatted("{} {}", limit == nullptr ? "" : limit->words.back(),
-                                timeout == nullptr ? "" : timeout->words.back())});
+                      settings_of(frontend_of(section, sections, draft), lines)});
   }
   return entrances.empty() ? backend : *entrances[draft.choose(routes)];
 }

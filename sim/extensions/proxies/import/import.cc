@@ -45,8 +45,9 @@ std::uint64_t servers_behind(const Server& server, Draft& draft) {
                      "--servers exceeds the " + counted(server.slots, "slot") + " of " + name};
   }
   if (server.slots == 0 && draft.servers.size() == 1)
-    throw UsageError{ErrorCode::missing_argument,
-                     "say with --servers how many servers are behind " + name};
+    throw UsageError{
+        ErrorCode::missing_argument,
+        "say with --servers how many servers are behind " + name + draft.hint_of_unread_file};
   const std::uint64_t count = std::max<std::uint64_t>(server.slots, 1);
   draft.result.assumed.push_back(
       {"assumed_server_count", name + " stands for " + counted(count, "server") + " (--servers)"});
@@ -62,8 +63,10 @@ void share_options(Draft& draft) {
   for (const auto& [path, json] : model->shared) draft.set(path, json, line);
   for (const Server& server : draft.servers) {
     if (server.shared != model->shared && !server.is_disabled) {
-      draft.ignore(server.directive, "server health",
-                   "in the model, all servers have those of line " + std::to_string(line));
+      draft.ignore(
+          server.directive, "server health",
+          "its checks, max_fails or queue differ, but the model gives all servers those of line " +
+              std::to_string(line));
     }
   }
 }
@@ -100,8 +103,12 @@ void list_servers(Draft& draft) {
     draft.note(server.directive, Fate::taken,
                count == 1 ? first : first + " to n" + std::to_string(addresses.size() + 1));
     if (server.is_disabled) draft.note(server.directive, Fate::taken, "gets no requests");
-    if (is_pinned && server.max_connections > 0 && server.max_connections < imported_clients)
+    if (is_pinned && server.max_connections >= imported_clients) {
+      draft.note(server.directive, Fate::taken,
+                 "without its limit, which the clients cannot reach");
+    } else if (is_pinned && server.max_connections > 0) {
       draft.ignore(server.directive, "server limit", "the model limits no long-lived connections");
+    }
     if (count > 1 && (draft.logged_key != "none" || draft.result.product == "envoy"))
       draft.note(server.directive, Fate::approximated, "the addresses are made up");
   }
@@ -154,7 +161,8 @@ Load load_of(Draft& draft) {
       throw UsageError{ErrorCode::no_effect,
                        "--service and --concurrency have no effect on Patroni's servers"};
     assumed.push_back({"assumed_patroni_defaults",
-                       "Patroni runs the servers with its defaults, and the first is the primary"});
+                       "Patroni runs the servers with its defaults, and the first is the primary; "
+                       "a fault of it never ends"});
     return {"", "\"arrivals\": { " + poisson +
                     R"( }, "start": "9s", "keys": 1000, "retry_after": null)"};
   }

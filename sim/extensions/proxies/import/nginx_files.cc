@@ -190,6 +190,9 @@ class Includes {
       } else {
         draft_.ignore(line, "include " + name,
                       "it is not in the folder of the file; import the output of nginx -T");
+        draft_.hint_of_unread_file =
+            formatted("; the included {} was not read, so import the output of nginx -T",
+                      in_quotes(utf8(name)));
       }
       return {};
     }
