@@ -18,10 +18,13 @@ std::vector<EventField> fields_of_fact(const Fact& fact) {
   return event_fields_of(parse_json(json, "", none).value_or(Value{}));
 }
 
-bool is_decimal_fraction(std::string_view text) {
+// Returns the JSON that a logged field may also stand for: 19.5 for 19.50, and "2.0" for 2.0.
+std::string other_reading_of(const EventField& logged) {
+  const std::string& text = *logged.as_logged;
+  if (!logged.json.starts_with('"')) return text == logged.json ? "" : to_json(text);
+  if (text.find_first_not_of("+-.0123456789Ee") != text.npos) return {};
   Problems ignored;
-  return text.contains('.') && text.find_first_not_of("-.0123456789") == text.npos &&
-         parse_json(text, "", ignored);
+  return parse_json(text, "", ignored) ? normal_json_number(text) : "";
 }
 
 }  // namespace
@@ -45,17 +48,11 @@ bool EventRunCheck::is_named(const StatedFact& heard, std::string_view name) con
          std::ranges::none_of(run_.scenario.groups, has_such_event);
 }
 
-const EventField& EventRunCheck::first_of_same(const EventField& field) {
-  const std::string_view text = field.as_logged ? *field.as_logged : field.plain_value();
-  if (!is_decimal_fraction(text)) return field;
-  const auto first_with = [&](const std::string& json) -> const EventField& {
-    return first_fractions_.try_emplace({field.name, json}, field).first->second;
-  };
-  if (!field.as_logged) return first_with(field.json);
-  for (const std::string& reading : {normal_json_number(text), to_json(std::string(text))}) {
-    if (const EventField& first = first_with(reading); !first.as_logged) return first;
-  }
-  return field;
+bool EventRunCheck::is_in_doubt(const EventField& field) {
+  const std::pair reading{field.name, field.as_logged ? other_reading_of(field) : field.json};
+  if (!reading.second.contains('.')) return false;
+  (field.as_logged ? logged_fractions_ : stated_fractions_).insert(reading);
+  return logged_fractions_.contains(reading) && stated_fractions_.contains(reading);
 }
 
 std::optional<EventKey> EventRunCheck::key_of(const StatedFact& heard, const FieldNames& wanted) {
@@ -72,7 +69,16 @@ std::optional<EventKey> EventRunCheck::key_of(const StatedFact& heard, const Fie
           Note("missing_field", why.brief(run_.scenario.node_names())).with("field", name));
       return std::nullopt;
     }
-    key.fields.push_back(first_of_same(*found));
+    if (is_in_doubt(*found)) {
+      has_stopped_ = true;
+      const Sentence why(
+          "{} stated {}; a log and the SDK spell this number differently, so it may be one key or "
+          "two",
+          heard.node, event_words(heard.fact->name(), fields));
+      cannot_judge(Note("key_in_doubt", why.brief(run_.scenario.node_names())).with("field", name));
+      return std::nullopt;
+    }
+    key.fields.push_back(*found);
   }
   return key;
 }

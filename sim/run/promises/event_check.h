@@ -1,8 +1,8 @@
 // The base of the checks over events; sim/scenario/event_checks.h says what each promises.
 #pragma once
 
-#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -41,8 +41,8 @@ class EventRunCheck : public RunCheck, public RunListener {
   // Whether the scenario means this fact by `name`. An application's "returned" or "committed" must
   // not be confused with the registered fact that a client or a built-in node states beside it.
   bool is_named(const StatedFact& heard, std::string_view name) const;
-  // Returns nothing if the event lacks one of the fields. The run is then inconclusive, and the
-  // check accuses nobody any more, because it has missed an event.
+  // Returns nothing if the event lacks one of the fields, or one is in doubt. The run is then
+  // inconclusive, and the check accuses nobody any more, because it has missed an event.
   std::optional<EventKey> key_of(const StatedFact& heard, const FieldNames& wanted);
   // Reports the violation, unless there was one before. `promise` is the name of the entry's event.
   // `subject` is the event of `earlier`, and has this key.
@@ -56,11 +56,12 @@ class EventRunCheck : public RunCheck, public RunListener {
   std::uint64_t judged_count_ = 0;
 
  private:
-  // A log does not say whether 19.50 is a number or a text. So it is the same key as whichever of
-  // the two a program states as JSON, and the field that came first stands for both.
-  const EventField& first_of_same(const EventField& field);
+  // A log does not say whether 19.50 is a number or a text. That matters once the same field has
+  // also been stated as the JSON of the other reading.
+  bool is_in_doubt(const EventField& field);
 
-  std::map<std::pair<std::string, std::string>, EventField> first_fractions_;  // by name and JSON
+  // Each element has the name of a field, and JSON.
+  std::set<std::pair<std::string, std::string>> logged_fractions_, stated_fractions_;
 };
 
 // Returns an `Entry` for each check of the type `Spec` in the scenario, which it refers to.

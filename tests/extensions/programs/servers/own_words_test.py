@@ -46,9 +46,10 @@ class Events(ApplicationCase):
         self.play_app(1, shell("echo ran job 19", facts=JOB_RAN), shell(by_sdk), check=ONCE)
         self.require_violation("at_most_once", "n1", "n2")
 
-    def test_a_fraction_in_a_log_is_the_number_or_the_text_of_the_sdk(self):
+    def test_a_fraction_that_log_and_sdk_spell_differently_is_in_doubt(self):
         by_sdk = """echo '{"job_ran": {"job": %s}}' >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"""
-        for logged, stated, code in [("19.50", "19.5", 1), ("2.0", '"2.0"', 1), ("3.10", '"3.1"', 0),
+        for logged, stated, code in [("19.50", "19.5", 2), ("2.0", '"2.0"', 2), ("1.5", "1.50", 1),
+                                     ("3.10", '"3.10"', 1), ("3.10", '"3.1"', 0),
                                      ("3.1", '"3.10"', 0)]:
             lines = [f"echo ran job {logged}", by_sdk % stated]
             for ordered in (lines, lines[::-1]):
