@@ -25,6 +25,16 @@ std::string without_tabs(std::string line) {
   return line;
 }
 
+std::string kept_part_of(std::string_view line) {
+  return without_tabs(utf8(line.substr(0, longest_log_line)));
+}
+
+// A pattern may have been written for the server's own output, or for the log of a result.
+auto search_line(const Regex& pattern, std::string_view line, std::string_view as_logged) {
+  const auto found = pattern.search(as_logged);
+  return found || as_logged == line ? found : pattern.search(line);
+}
+
 // Writes a field of a user event. It becomes a number only if that keeps its digits, so that the
 // ids "007" and "7" remain different, and so do the versions "1.1" and "1.10".
 void write_field(JsonWriter& w, std::string_view text) {
@@ -220,8 +230,8 @@ class ServerChannel final : public Channel {
       if (rest.empty() && !whole_log.ends_with('\n')) line = piece_without_secrets(line);
       if (!line.empty()) write_line(line, line_end, lines, w);
     }
+    read_unfinished_lines(lines);
     lines.end_array();
-    read_unfinished_lines();
     incarnation_->write_effects(w);
     for (const std::string& file : incarnation_->take_opened_files()) note_use(unopened(file));
     watch_port();
@@ -247,7 +257,7 @@ class ServerChannel final : public Channel {
   // Patterns see the whole line, and the log keeps only its start.
   void write_line(const std::string& line, std::size_t line_end, JsonWriter& log,
                   JsonWriter& effects) {
-    std::string kept = without_tabs(utf8(without_secrets(line).substr(0, longest_log_line)));
+    std::string kept = kept_part_of(without_secrets(line));
     if (is_of_command(line_end)) {
       if (stream_of(line_end) == runner_stream) return commands_.read_report(line);
       kept.insert(0, commands_.read_output(stream_of(line_end), kept));
@@ -255,16 +265,18 @@ class ServerChannel final : public Channel {
     log.begin_array().value(visible(kept)).value(read_line(line, line_end, effects)).end_array();
   }
 
-  // The rest of a line may never come. Its beginning is forbidden if no more text could mend it,
-  // which a further letter stands for.
-  void read_unfinished_lines() {
+  // The rest of a line may never come. It can mend a match only if the pattern asks for the end.
+  void read_unfinished_lines(JsonWriter& log) {
     for (const auto& [name, regex, at] : spec_.never_logs.members) {
+      if (regex.source().contains('$') || regex.source().contains("\\z")) continue;
       for (const std::string_view text : incarnation_->unfinished_lines()) {
-        const std::string line =
-            without_tabs(without_colours(utf8(text.substr(0, longest_log_line))));
-        if (!line.empty() && regex.search(line) && regex.search(line + 'x') &&
-            seen_.forbidden_beginnings.insert(name).second)
-          forbidden_.try_emplace(name, excerpt(piece_without_secrets(line)));
+        const std::string line = without_colours(utf8(text));
+        if (line.empty() || !search_line(regex, line, without_tabs(line)) ||
+            !seen_.forbidden_beginnings.insert(name).second)
+          continue;
+        const std::string kept = kept_part_of(piece_without_secrets(line));
+        forbidden_.try_emplace(name, excerpt(kept));
+        log.begin_array().value(visible(kept)).value(true).end_array();
       }
     }
   }
@@ -307,12 +319,8 @@ class ServerChannel final : public Channel {
 
   // Returns whether the line is notable.
   bool read_line(std::string_view line, std::size_t line_end, JsonWriter& effects) {
-    // A pattern may have been written for the server's own output, or for the log of a result.
     const std::string as_logged = without_tabs(std::string(line));
-    const auto search = [&](const Regex& pattern) {
-      const auto found = pattern.search(as_logged);
-      return found || as_logged == line ? found : pattern.search(line);
-    };
+    const auto search = [&](const Regex& pattern) { return search_line(pattern, line, as_logged); };
     bool is_notable = search(spec_.highlight).has_value();
     if (is_notable) note_use(unmatched("highlight"));
     seen_.has_ready_line = seen_.has_ready_line || search(spec_.ready.log);

@@ -37,9 +37,10 @@ class Lines(ServerCase):
         self.play(alone(group), 0)
 
     def test_a_line_is_forbidden_before_it_ends_unless_its_rest_could_mend_it(self):
-        forbidden = {"panic": "PANIC", "error": "^errors: 1$"}
+        forbidden = {"panic": r"\bPANIC\b", "error": "^errors: .*[^0]$"}
         for place in ("", ">>/var/log/a.log"):
-            self.play(alone(shell(f"sleep 1; printf PANIC {place}", never_logs=forbidden)), 1)
+            self.play(alone(shell(f"sleep 1; printf '%09000d PANIC' 0 {place}",
+                                  never_logs=forbidden)), 1)
         self.play(alone(shell("printf 'errors: 1'; sleep 1; echo 0", never_logs=forbidden)), 0)
 
     def test_colours_do_not_defeat_a_pattern(self):
