@@ -240,13 +240,19 @@ class ProjectReader {
     if (v.is(object)) {
       const std::string& type = text_of(get(v, "type"));
       if (type != "bind" && type != "volume") remark(type == "tmpfs" ? type : "volumes." + type, v);
-      mount = {type == "bind" ? Mount::Kind::bind : Mount::Kind::volume, text_of(get(v, "source")),
-               text_of(get(v, "target")), is_true(get(v, "read_only")), v.at};
+      mount = {type == "bind" ? Mount::Kind::bind : Mount::Kind::volume,
+               text_of(get(v, "source")),
+               text_of(get(v, "target")),
+               is_true(get(v, "read_only")),
+               v.at,
+               is_true(get(get(v, "volume"), "nocopy"))};
     } else {
       std::string_view rest = text_of(v);
       if (rest.contains(':')) mount.source = take_until(rest, ':');
       mount.target = take_until(rest, ':');
-      mount.is_read_only = (',' + std::string(rest) + ',').contains(",ro,");
+      const std::string options = ',' + std::string(rest) + ',';
+      mount.is_read_only = options.contains(",ro,");
+      mount.begins_empty = options.contains(",nocopy,");
       if (mount.source.find_first_of("./~") == 0) mount.kind = Mount::Kind::bind;
     }
     if (!mount.target.starts_with('/')) refuse(v, "an absolute path in the container");

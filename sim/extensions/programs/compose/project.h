@@ -21,6 +21,7 @@ struct Mount {
   std::string target = {};
   bool is_read_only = false;
   Position at = {};
+  bool begins_empty = false;  // A volume gets nothing of the image.
 };
 
 struct Service {

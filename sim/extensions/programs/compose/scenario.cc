@@ -140,6 +140,7 @@ class ScenarioWriter {
       w_.member("working_directory", service.working_directory);
     write_environment(service);
     write_mounts(service);
+    find_hidden_volumes(service, image);
     write_host_names(service);
     write_start(service, image.defaults());
     w_.end_object();
@@ -166,6 +167,21 @@ class ScenarioWriter {
     w_.end_object();
   }
 
+  void find_hidden_volumes(const Service& service, const Image& image) {
+    for (const Value& declared : get(image.defaults(), "Volumes").children) {
+      const std::string volume = resolved_in(image.tree(), declared.key);
+      if (std::ranges::contains(service.mounts, volume, &Mount::target)) continue;
+      for (const Mount& mount : service.mounts) {
+        if (mount.kind == Mount::Kind::bind && volume.starts_with(mount.target + '/'))
+          project_.remarks.emplace(mount.at,
+                                   Remark{visible(volume),
+                                          Fate::ignored,
+                                          {"the image declares this volume, but the mounted folder "
+                                           "around it hides what the image has there"}});
+      }
+    }
+  }
+
   // Docker makes the missing source of a mount, as a folder.
   void write_mounts(const Service& service) {
     std::map<std::string, Words> files;
@@ -180,7 +196,7 @@ class ScenarioWriter {
       if (mount.kind == Mount::Kind::bind && fs::exists(mount.source, ignored)) {
         real_files[mount.target] = fs::proximate(mount.source, answers_.folder);
         if (!fs::is_directory(mount.source, ignored)) continue;
-      } else if (mount.kind == Mount::Kind::bind) {
+      } else if (mount.kind == Mount::Kind::bind || mount.begins_empty) {
         files[fs::path(mount.target) / ""] = {};
       }
       volumes.push_back(mount.target);

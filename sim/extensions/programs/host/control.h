@@ -107,7 +107,8 @@ enum {
   // decides when this is sent. It gets no answer, and changes nothing else.
   control_progress = -29,
   control_linked = -30,  // The path is a new symbolic link.
-  control_chown = -31  // The inode `number` now has the user `size` and the group `at`, unless -1.
+  control_chown = -31,  // The inode `number` now has the user `size` and the group `at`, unless -1.
+  control_take_folder = -32  // The image's folder with this path must become the node's own.
 };
 
 // The simulator sends this signal to a process of a node while all of them wait. With the value 0,

@@ -23,8 +23,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t page_size = 4096;
-// The attributes of the image's files have numbers beyond those of the node's own.
-constexpr std::uint64_t image_numbers = std::uint64_t{1} << 30;
 constexpr Duration comparison_interval{5'000'000'000};
 
 std::string new_folder_name() {
@@ -44,11 +42,6 @@ struct stat status_of(const std::string& path) {
 std::string for_people(const std::string& path) {
   constexpr std::string_view here = BALLAST_GUEST_DIRECTORY "/";
   return visible(path.substr(path.starts_with(here) ? here.size() : 0));
-}
-
-// See FileChange. The number 0 stands for a folder of the machine.
-std::string entry_in(std::uint64_t folder, const std::string& path) {
-  return folder == 0 ? path : formatted("{}{}", folder, path.substr(path.rfind('/')));
 }
 
 // A program can forge a record with `persist`.
@@ -71,11 +64,6 @@ std::string read_bytes(const Descriptor& file, std::uint64_t at, std::uint64_t s
 
 std::int64_t inode_at(const std::string& path) {
   return static_cast<std::int64_t>(status_of(path).st_ino);
-}
-
-std::int64_t time_in_image(std::int64_t seconds) {
-  constexpr std::int64_t second = 1'000'000'000, latest = 9'000'000'000;
-  return std::clamp<std::int64_t>(seconds, 0, latest) * second;
 }
 
 // The attributes of a file that was there before the run. The mode 0 stands for the usual one.
@@ -111,12 +99,8 @@ std::vector<FileChange> FileCache::install(const std::vector<InstalledFile>& fil
     const std::uint64_t number = is_folder ? folders[parent_of(file.path)] : add(file.path, false);
     const std::uint32_t mode = file.mode == 0 && file.text.starts_with("#!") ? 0755 : file.mode;
     FileAttributes& attributes = attributes_[number] = first_attributes(number, is_folder, mode);
-    if (file.origin) {
-      std::tie(attributes.user, attributes.group) = std::tie(file.origin->user, file.origin->group);
-      attributes.modified = time_in_image(file.origin->modified);
-    } else if (!file.key.empty()) {
-      std::tie(attributes.user, attributes.group) = std::tie(owner_.user, owner_.group);
-    }
+    if (!file.key.empty())
+      std::tie(attributes.user, attributes.group) = std::pair(owner_.user, owner_.group);
     if (is_folder) continue;
     changes.push_back({.file = number, .bytes = file.text});
     if (!file.key.empty()) unopened_[number] = file.key;
@@ -128,6 +112,7 @@ std::vector<FileChange> FileCache::install(const std::vector<InstalledFile>& fil
 FileCache::FileCache(const MachineSetup& setup, const NodeDisk& disk, Owner owner) : FileCache() {
   owner_ = owner;
   tmpfs_folders_ = setup.tmpfs_folders;
+  volumes_ = setup.volumes;
   is_ext4_ = setup.file_system == FileSystem::ext4;
   DiskImage installed, changed = disk.durable;
   installed.add(install(setup.files));
@@ -313,6 +298,8 @@ std::uint64_t FileCache::number_of(std::int64_t inode) const {
   return found == numbers_.end() ? 0 : found->second;
 }
 
+std::int64_t FileCache::inode_of(const std::string& path) const { return inode_at(folder_ + path); }
+
 std::string FileCache::entry_of(const std::string& path) const {
   if (path.empty()) return {};
   if (utf8(path) != path) throw ProgramError{not_covered, ": the name of a file is not UTF-8"};
@@ -418,39 +405,11 @@ void FileCache::write_back_content(const std::string& path) {
   now_ = now;
 }
 
-void FileCache::note_copy_from_image(const std::string& path, std::int64_t number) {
-  const FileAttributes* original = attributes_of(-number);
-  require_success(original != nullptr);
-  note_copy(path, 0);
-  FileAttributes& copy = *attributes_of(inode_at(folder_ + path));
-  const std::uint64_t own_number = copy.file;
-  copy = *original;
-  copy.file = own_number;
-  has_links_ |= S_ISLNK(copy.mode);
-}
-
 // A link that has survived a power loss has its target.
 void FileCache::note_link(const std::string& path) {
   note_name(path, {}, S_IFLNK | ACCESSPERMS);
   write_back_content(path);
   has_links_ = true;
-}
-
-// No folder of an image is ever renamed, so the entries of its files stay the same.
-bool FileCache::has_changed_name(const std::string& path) const {
-  for (std::string each = path; each.size() > 1; each = parent_of(each)) {
-    const auto folder = installed_folders_.find(parent_of(each));
-    if (changed_entries_.contains(
-            entry_in(folder == installed_folders_.end() ? 0 : folder->second, each)))
-      return true;
-  }
-  return false;
-}
-
-void FileCache::note_image_file(const ImageFile& file) {
-  const std::int64_t time = time_in_image(file.modified);
-  const std::uint64_t number = image_numbers + file.number;
-  attributes_.try_emplace(number, number, file.mode, time, time, file.user, file.group);
 }
 
 FileAttributes* FileCache::attributes_of(std::int64_t inode) {
@@ -508,9 +467,10 @@ void FileCache::note_opening(const std::string& path, std::int64_t inode) {
 }
 
 bool FileCache::lies_in_tmpfs(std::string_view path) const {
-  return std::ranges::any_of(tmpfs_folders_, [&](const std::string& folder) {
+  const auto holds_it = [&](const std::string& folder) {
     return path.starts_with(folder) && path.substr(folder.size()).starts_with('/');
-  });
+  };
+  return std::ranges::any_of(tmpfs_folders_, holds_it) && std::ranges::none_of(volumes_, holds_it);
 }
 
 void FileCache::cache(FileChange change) {

@@ -71,6 +71,9 @@ class FileCache {
   bool has_changed_name(const std::string& path) const;
   // The node sees this file of its image, which from now on has attributes; see control_stat.
   void note_image_file(const ImageFile& file);
+  // Replaces a folder of the image by a copy, which can be renamed. `files` has that folder and all
+  // that the node sees of the image below it. `root` is the image's real folder.
+  void take_over(const ImageTree& files, const std::string& root);
   bool has_links() const { return has_links_; }
 
   // Null for a folder of the machine. A file that is open keeps its attributes without a name.
@@ -111,6 +114,9 @@ class FileCache {
     bool was_written = false;  // An earlier incarnation has changed its content.
   };
 
+  // The attributes of the image's files have numbers beyond those of the node's own.
+  static constexpr std::uint64_t image_numbers = std::uint64_t{1} << 30;
+
   FileCache();
   void require_written(bool succeeded) const;
   std::vector<FileChange> install(const std::vector<InstalledFile>& files);
@@ -121,6 +127,9 @@ class FileCache {
   void restore_names(const DiskImage& installed, const DiskImage& changed);
   void restore_content(File& file, const DiskImage::Content& content);
   std::uint64_t number_of(std::int64_t inode) const;
+  std::int64_t inode_of(const std::string& path) const;
+  void copy_attributes_from_image(const std::string& path, std::int64_t number);
+  void give_number_to_folder(const std::string& path);
   std::uint64_t add_entry(const std::string& entry, const std::string& path,
                           std::uint64_t number_if_new);
   void drop_name(std::uint64_t number);
@@ -135,6 +144,7 @@ class FileCache {
 
   std::string folder_;
   std::vector<std::string> tmpfs_folders_;
+  std::vector<std::string> volumes_;
   bool is_ext4_ = false;
   bool has_written_ = false;
   bool has_links_ = false;

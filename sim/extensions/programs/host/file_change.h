@@ -55,6 +55,10 @@ struct FileChange {
 
 // Of an entry or a path.
 inline std::string parent_of(const std::string& name) { return name.substr(0, name.rfind('/')); }
+// The number 0 stands for a folder of the machine.
+inline std::string entry_in(std::uint64_t folder, const std::string& path) {
+  return folder == 0 ? path : std::to_string(folder) + path.substr(path.rfind('/'));
+}
 
 inline bool is_file_record(std::string_view type) { return type.starts_with("file_"); }
 // Nothing for a record of another type.

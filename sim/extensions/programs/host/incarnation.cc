@@ -9,7 +9,6 @@
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/host/images.h"
-#include "sim/extensions/programs/host/volumes.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/scenario/programs.h"
 
@@ -79,6 +78,24 @@ void move_to_places(std::vector<InstalledFile>& files, const Launch& launch, con
   }
 }
 
+// Adds the volumes that the image declares, and gives each volume its place and its folder.
+MachineSetup with_volumes(MachineSetup setup, const Launch& launch) {
+  const Image* image = Image::of(launch);
+  if (image != nullptr) {
+    for (const Value& each : get(image->defaults(), "Volumes").children)
+      setup.volumes.push_back(guest_path(each.key));
+  }
+  for (std::string& volume : setup.volumes) {
+    if (image != nullptr) volume = resolved_in(image->tree(), place_on_node(launch, volume));
+    if (volume.ends_with('/')) volume.pop_back();
+    const ImageFile* file = image != nullptr ? image->find(volume) : nullptr;
+    if (volume.empty() || visible(volume) != volume || (file != nullptr && !S_ISDIR(file->mode)))
+      throw ProgramError{cannot_start, ": no volume can lie at " + excerpt(volume + '/')};
+    setup.files.insert(setup.files.begin(), {volume + '/', ""});
+  }
+  return setup;
+}
+
 // A folder that every node has is the image's, if that has one.
 MachineSetup on_image(MachineSetup setup, const Launch& launch) {
   const Image* image = Image::of(launch);
@@ -126,7 +143,7 @@ std::vector<std::string> damage_files(FileCache& files, const Value& boot) {
 
 MachineSetup completed(MachineSetup setup, const Launch& launch) {
   setup = with_real_copies(with_runner(std::move(setup)), launch);
-  return with_probe(with_volumes(on_image(std::move(setup), launch), launch), launch);
+  return with_probe(on_image(with_volumes(std::move(setup), launch), launch), launch);
 }
 
 HostedIncarnation::HostedIncarnation(const Launch& launch, const Value& boot, const NodeDisk& disk)

@@ -171,6 +171,15 @@ std::int64_t RealFiles::look_at(const std::string& path, const std::string& real
   return found->second.number;
 }
 
+void RealFiles::take_over_folder(const std::string& path, FileCache& own) {
+  require_success(image_ != nullptr && look_at(path, {}, look_by_name, own) != 0);
+  ImageTree files{*image_->tree().find(path)};
+  for (auto [each, end] = below(image_->tree(), path); each != end; ++each) {
+    if (look_at(each->first, {}, look_by_name, own) != 0) files.insert(*each);
+  }
+  own.take_over(files, image_->root());
+}
+
 bool RealFiles::is_visible(const std::string& path, const std::string& real, std::int64_t look) {
   const std::string file = canonical(real);
   if (file.empty()) return false;

@@ -27,6 +27,8 @@ class RealFiles {
   // Answers control_look. The report gets a warning if the node may miss a hidden file.
   std::int64_t look_at(const std::string& path, const std::string& real, std::int64_t look,
                        FileCache& own);
+  // Answers control_take_folder.
+  void take_over_folder(const std::string& path, FileCache& own);
   void warn(Note warning) { report_.warnings.insert(std::move(warning)); }
   void note_execution(const std::string& real);
   // A server tries to change a visible file. Throws ProgramError, with the line to add.

@@ -1,7 +1,6 @@
 // The machine of a program that has a network, as the event `boot` describes it to the host.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -39,15 +38,7 @@ struct InstalledFile {
   // The key under which the scenario names the file; empty for one that every node has.
   std::string key = {};
   std::uint32_t mode = 0;  // 0 stands for 0644, or for 0755 if it is a folder or a script
-  // A copy of an image's file keeps these.
-  struct Origin {
-    std::uint32_t user = 0;
-    std::uint32_t group = 0;
-    std::int64_t modified = 0;  // in seconds
-    BALLAST_DESCRIBE(Origin, user, group, modified);
-  };
-  std::optional<Origin> origin = {};
-  BALLAST_DESCRIBE(InstalledFile, path, text, key, mode, origin);
+  BALLAST_DESCRIBE(InstalledFile, path, text, key, mode);
 };
 
 // The absolute path under which a program sees a file that its scenario names.

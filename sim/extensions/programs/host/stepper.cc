@@ -322,6 +322,8 @@ void Stepper::serve_files(const ControlQuestion& question) {
       return files_.note_name(path, second_path, mode);
     case control_linked:
       return files_.note_link(path);
+    case control_take_folder:
+      return real_files_.take_over_folder(path, files_);
     case control_chown:
       return files_.note_owner(question.number, question.size, question.at);
     case control_copied:

@@ -316,7 +316,7 @@ MachineSetup Site::setup_of(NodeId node, const Settings& settings, TemplateUse& 
   for (const auto& [path, lines, at] : spec->files.members)
     setup.files.push_back({guest_path(path), fill(lines.text), path});
   setup.real_files = spec->real_files.files;
-  setup.volumes = spec->volumes;
+  for (const std::string& each : spec->volumes) setup.volumes.push_back(guest_path(fill(each)));
   return setup;
 }
 

@@ -267,7 +267,7 @@ struct ServerSpec {
           "software, and the files that its command names."),
       field("volumes", &ServerSpec::volumes,
             "For a server: folders that are file systems of their own, beside those that its image "
-            "declares. Each begins with a copy of what the image has there."),
+            "declares. Each begins with what the image has there."),
       field("hosts", &ServerSpec::hosts,
             "For a server: further names and addresses, each with the node or the group that has "
             "it: {\"db1\": \"n1\", \"127.0.0.1:8001\": \"n2\"}. All nodes know them."),

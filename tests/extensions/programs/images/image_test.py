@@ -96,14 +96,13 @@ def test_a_copy_follows_the_links_of_the_image_to_its_place_and_hides_those_with
     assert log() == ["new", "src/conf", "src/lib/own", "nested", "31"]
 
 
-def test_a_volume_is_a_file_system_that_begins_with_a_copy_of_the_images_folder():
+def test_a_volume_is_a_file_system_that_begins_with_the_images_folder():
     image({"data/old": folder_entry(uid=70), "data/old/f": {"content": "one\n", "mtime": 5000},
            "data/old/l": link("f"), "declared/d/x": "", "outside/d/x": ""},
           Volumes={"/declared/": {}})
     play({"app": script("""exec 2>/dev/null; : >/tmp/t; : >/fresh/t
         for each in /data/old /declared/d /outside/d; do
-          before=$(stat -c %i $each); mv $each $each.new
-          [ $before = $(stat -c %i $each.new) ] && echo renamed || echo copied
+          case $(mv -v $each $each.new) in renamed*) echo renamed ;; *) echo copied ;; esac
         done
         stat -c %u /data/old.new; stat -c %Y /data/old.new/f; cat /data/old.new/l; ls /data
         ln /tmp/t /data/t || ln /fresh/t /data/t || echo apart
@@ -111,12 +110,23 @@ def test_a_volume_is_a_file_system_that_begins_with_a_copy_of_the_images_folder(
     assert log() == ["renamed", "renamed", "copied", "70", "5000", "one", "old.new", "apart", "busy"]
 
 
-def test_a_power_loss_keeps_what_was_synced_in_a_volume_and_in_run():
-    image({"data/old/f": "", "run": folder_entry()})
-    play({"app": script("""[ -e /run/pid ] && ls /data && sleep 999
-        mv /data/old /data/new; : >/run/pid; sync""", volumes=["/data"])},
-         faults=[{"at": "2s", "crash": 1, "for": "1s"}])
-    assert log() == ["new"]
+@pytest.mark.parametrize("seed", range(6))
+def test_a_renamed_folder_of_a_volume_is_whole_after_a_power_loss(seed):
+    image({"data/old/kept": "1\n", "data/old/sub/gone": "", "data/old/sub/grown": "2\n",
+           "data/old/conf/x": "5\n", "run": folder_entry()})
+    group = script("""[ -e /run/pid ] && ls /data && cat /data/*/kept /data/*/*/* && sleep 999
+        cd /data; rm old/sub/gone; echo 3 >>old/sub/grown; mkdir old/own; echo 4 >old/own/f
+        : >/run/pid; sync; mv old new; [ -e old/kept ] && echo stale""", volumes=["/data"])
+    group["files"]["/data/old/conf/y"] = ["6"]
+    play({"app": group}, seed=seed, faults=[{"at": "2s", "crash": 1, "for": "1s"}])
+    assert log()[0] in ("old", "new") and log()[1:] == ["1", "5", "6", "4", "2", "3"]
+
+
+def test_a_volume_within_memory_lies_on_the_disk():
+    image()
+    play({"app": script("cat /dev/shm/v/f 2>/dev/null; echo kept >/dev/shm/v/f; sync",
+                        volumes=["/dev/shm/v"])}, faults=[{"at": "2s", "crash": 1, "for": "1s"}])
+    assert log() == ["kept"]
 
 
 @pytest.mark.parametrize("shell", ["busybox", "tini"])

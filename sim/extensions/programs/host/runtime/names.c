@@ -75,18 +75,29 @@ static long check_replacement(const Path* old, const Path* new, bool may_replace
   return new->image_file == 0 ? refuse_change(new) : check_removal(new, own_type(old) == S_IFDIR);
 }
 
-// `call` is renameat2 or linkat. As in Docker's overlay, a folder of the image cannot be renamed.
+// As in Docker's overlay, a folder of the image cannot be renamed, except within a volume.
+static long take_over_folder(Path* path) {
+  const long error = mount_of(path)[0] == 0 ? -EXDEV : prepare_own(path);
+  if (error != 0) return error;
+  ask_about((struct ControlQuestion){.what = control_take_folder}, path->guest.chars, "");
+  memset(shared.looks, 0, sizeof shared.looks);
+  return 0;
+}
+
+// `call` is renameat2 or linkat.
 static long name_anew(long call, int from_directory, const char* from, int to_directory,
                       const char* to, unsigned flags) {
   Path old, new;
   long error = resolve_own(from_directory, from, &old);
-  if (error == 0 && old.image_file != 0)
-    error = shared_type(&old) == S_IFDIR ? -EXDEV : take_over(&old);
   if (error == 0) error = resolve_name(to_directory, to, &new);
-  if (error == 0 && simulator.is_confined && shared_type(&new) != 0)
-    error = check_replacement(&old, &new, call != SYS_linkat && flags == 0);
   if (error == 0 && (is_mount_point(&old) || is_mount_point(&new))) error = -EBUSY;
   if (error == 0 && compare(mount_of(&old), mount_of(&new)) != 0) error = -EXDEV;
+  if (error == 0 && old.image_file != 0) {
+    error = shared_type(&old) == S_IFDIR ? take_over_folder(&old) : take_over(&old);
+    if (error == 0) error = resolve_name(to_directory, to, &new);  // It may be the same file.
+  }
+  if (error == 0 && simulator.is_confined && shared_type(&new) != 0)
+    error = check_replacement(&old, &new, call != SYS_linkat && flags == 0);
   if (error == 0) error = prepare_own(&new);
   if (error != 0) return error;
   const struct stat replaced = status_for_watches(&new);
