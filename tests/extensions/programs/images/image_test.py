@@ -190,7 +190,7 @@ def test_a_variable_that_the_user_does_not_give_is_unset_as_in_docker():
 
 
 def random_changes(seed):
-    """A folder of the image cannot be renamed, but mv then copies it."""
+    """Outside a volume, a folder of the image cannot be renamed, but mv then copies it."""
     chance = random.Random(seed)
 
     def path():
@@ -206,8 +206,9 @@ SHOW = """show() { for f in $1/*; do [ -L $f -o -e $f ] || continue; stat -c '%n
   if [ -L $f ]; then readlink $f; elif [ -d $f ]; then show $f; else cat $f; fi; done; }"""
 
 
+@pytest.mark.parametrize("volumes", [[], ["/w"]], ids=["image", "volume"])
 @pytest.mark.parametrize("seed", chosen_cases(range(12), int))
-def test_changes_to_its_files_act_as_on_linux_and_outlast_a_power_loss(seed):
+def test_changes_to_its_files_act_as_on_linux_and_outlast_a_power_loss(seed, volumes):
     files = {"w/a": folder_entry(), "w/a/a": "1\n", "w/a/b": folder_entry(), "w/a/b/c": "2\n",
              "w/a/l": link("../b"), "w/b": "3\n", "w/c": folder_entry(), "w/l": link("a/b")}
     image(files)
@@ -218,7 +219,7 @@ def test_changes_to_its_files_act_as_on_linux_and_outlast_a_power_loss(seed):
                           stdout=subprocess.PIPE, env={"PATH": os.environ["PATH"]}, check=False)
     results, listing = (part.splitlines() for part in real.stdout.split("end\n"))
     play({"app": script(f"{SHOW}\ncd /w; if ! [ -e /done ]; then\n{changes}\n"
-                        "echo >/done; sync; fi; show .")},
+                        "echo >/done; sync; fi; show .", volumes=volumes)},
          faults=[{"at": "2s", "for": "1s", "crash": "app"}])
     assert log() == results + listing + listing
 
