@@ -30,7 +30,7 @@ HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
     }
     session.open = true;
     session.relays.clear();
-    session.last_receiver = {};
+    session.last_receiver = session.owing_server = {};
     session.current.number = invoked_count_;
     session.current.client = begun->request.client;
     session.current.request = begun->request;
@@ -72,9 +72,15 @@ HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
   line.failure = returned.failure
                      ? returned.failure
                      : RequestFailure{FailureCause::of(FailureReason::error), heard.node};
-  if (line.failure.place == heard.node && line.failure.peer && session.last_receiver &&
-      line.failure.cause.reason() == FailureReason::timeout)
+  if (line.failure.place != heard.node || !line.failure.peer ||
+      line.failure.cause.reason() != FailureReason::timeout)
+    return line;
+  if (session.owing_server &&
+      heard.at - session.owing_since > session.owing_since - session.current.invoked) {
+    line.failure.peer = session.owing_server;
+  } else if (session.last_receiver) {
     line.failure.peer = session.last_receiver;
+  }
   return line;
 }
 
@@ -88,6 +94,18 @@ HistoryRecorder::Session* HistoryRecorder::open_session_of(const RequestId& requ
 
 void HistoryRecorder::note_arrival(const RequestId& request, NodeId server) {
   if (Session* session = open_session_of(request)) session->last_receiver = server;
+}
+
+void HistoryRecorder::note_passing_on(const RequestId& request, NodeId from, NodeId to, Time at) {
+  Session* session = open_session_of(request);
+  if (session == nullptr || (session->owing_server && session->owing_server != from)) return;
+  session->owing_server = to;
+  session->owing_since = at;
+}
+
+void HistoryRecorder::note_answer(const RequestId& request, NodeId server) {
+  Session* session = open_session_of(request);
+  if (session != nullptr && session->owing_server == server) session->owing_server = {};
 }
 
 void HistoryRecorder::note_relayed_answer(const RequestId& request, std::int64_t value, NodeId from,

@@ -49,6 +49,10 @@ class HistoryRecorder {
   // Notes that a server has got a request from its client. If that times out, the history names the
   // last such server, and not one that a retry has failed to reach.
   void note_arrival(const RequestId& request, NodeId server);
+  // A server that a request was passed on to takes that place, if it has owed its answer for most
+  // of the request's time. So a healthy server behind a frozen proxy gets no blame.
+  void note_passing_on(const RequestId& request, NodeId from, NodeId to, Time at);
+  void note_answer(const RequestId& request, NodeId server);
   // Ends the open operations of a crashed client as unknown, and returns them. They have failed
   // with crash_of(client).
   std::vector<ClientOperation> crashed(NodeId client, Time at);
@@ -103,6 +107,8 @@ class HistoryRecorder {
     ClientOperation current;
     std::vector<RelayedAnswer> relays;  // These belong to `current`, and are in time order.
     NodeId last_receiver;               // See note_arrival().
+    NodeId owing_server;                // See note_passing_on().
+    Time owing_since;
     std::size_t kept_index = 0;
     bool open = false;
     bool has_jepsen_process = false;  // The session has been given a Jepsen process number.

@@ -64,6 +64,7 @@ RunObserver::RunObserver(const Scenario& scenario, const RunDemands& demands,
       voters_(initial_voters(scenario)),
       watches_links_(scenario.check.while_faults_stand()),
       names_receivers_(options.recorder != nullptr && !scenario.faults.empty()),
+      follows_proxies_(options.recorder != nullptr && scenario.groups.size() > 1),
       leader_feed_(scenario, group_of_, voters_, injector.leaders()),
       settled_by_group_(voters_.size()),
       highest_slot_by_group_(voters_.size()) {
@@ -89,6 +90,7 @@ RunObserver::RunObserver(const RunObserver& original, FaultInjector& injector)
       highest_slot_by_group_(original.highest_slot_by_group_),
       executed_by_node_(original.executed_by_node_) {
   names_receivers_ = original.names_receivers_;
+  follows_proxies_ = original.follows_proxies_;
   checks_.follow_faults();
   checks_.faults() = original.checks_.faults();
 }
@@ -115,6 +117,7 @@ OccurrenceMask RunObserver::wants() const {
       mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::assertion_failed) |
       occurrences_wanted_by(checks_) | injector_occurrences_ |
       (watches_links_ ? connectivity_occurrences : 0) |
+      (follows_proxies_ ? mask_of(OccurrenceKind::sent) : 0) |
       (wants_messages_ || names_receivers_ ? mask_of(OccurrenceKind::received) : 0);
   for (const Subscription& each : subscriptions_) all |= each.listener->wants();
   recorded_occurrences_ = recorder_ != nullptr ? recorder_->wants() : 0;
@@ -193,7 +196,6 @@ OccurrenceMask RunObserver::wants() const {
   if (leaders().has_unaware_followers())
     injector_.leaders().received(seen.node, seen.peer, seen.cause, seen.at);
   if (names_receivers_ && seen.payload.type == Pools::request_type) {
-    // Behind a frozen proxy, the last to get a request is a healthy server that gets it too late.
     const RequestId& request = payload_as<Request>(world.pools(), seen.payload)->id;
     if (seen.peer == request.client) history_.note_arrival(request, seen.node);
   }
@@ -205,6 +207,18 @@ OccurrenceMask RunObserver::wants() const {
   }
 }
 
+void RunObserver::see_sending(const Occurrence& seen, const World& world) {
+  if (follows_proxies_ && group_of_[seen.node.value] != client_group_) {
+    if (seen.payload.type == Pools::request_type) {
+      history_.note_passing_on(payload_as<Request>(world.pools(), seen.payload)->id, seen.node,
+                               seen.peer, seen.at);
+    } else if (seen.payload.type == Pools::answer_type) {
+      history_.note_answer(world.pools().answers()[seen.payload.slot].request, seen.node);
+    }
+  }
+  if (!checks_.message_watchers().empty()) see_non_fact(seen, world);
+}
+
 void RunObserver::see(const Occurrence& seen, const World& world) {
   if ((recorded_occurrences_ & mask_of(seen.what)) != 0) recorder_->see(seen, world);
   if (seen.what == OccurrenceKind::handled || seen.what == OccurrenceKind::impending) return;
@@ -213,8 +227,9 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
     hear(seen, world);
   } else if (seen.what == OccurrenceKind::received) {
     see_arrival(seen, world);
-  } else if ((trigger_only_occurrences & mask_of(seen.what)) == 0 &&
-             (seen.what != OccurrenceKind::sent || !checks_.message_watchers().empty())) {
+  } else if (seen.what == OccurrenceKind::sent) {
+    see_sending(seen, world);
+  } else if ((trigger_only_occurrences & mask_of(seen.what)) == 0) {
     see_non_fact(seen, world);
   }
   if ((injector_.occurrences() & mask_of(seen.what)) != 0) injector_.see(seen, world);

@@ -95,6 +95,7 @@ class RunObserver final : public Observer {
 
   void hear(const Occurrence& seen, const World& world);
   void see_arrival(const Occurrence& seen, const World& world);
+  void see_sending(const Occurrence& seen, const World& world);
   void see_non_fact(const Occurrence& seen, const World& world);
   void queue_for_verification(NodeId node, std::size_t group);
   void verify_changed_nodes(const World& world);
@@ -131,6 +132,7 @@ class RunObserver final : public Observer {
   FactSet membership_facts_ = Voters::interests();
   bool watches_links_ = false;
   bool names_receivers_ = false;  // The table of failures needs to know who has got a request.
+  bool follows_proxies_ = false;  // It also needs to know to whom a request was passed on.
   std::uint64_t connectivity_changes_ = 0;
 
   LeaderFeed leader_feed_;

@@ -41,6 +41,18 @@ def test_the_median_of_writes_ranks_failures_last(folder):
 
 
 @pytest.mark.needs("balancing")
+@pytest.mark.parametrize("fault", [{"slow_node": {"nodes": "n3", "factor": 1000}}, {"pause": "n3"}])
+def test_a_timeout_names_the_server_behind_the_balancer(fault, folder):
+    scenario = {"nodes": {"lb": {"algorithm": "balancer", "members": ["web"],
+                                 "config": {"timeout": "60s"}},
+                          "web": {"count": 2, "algorithm": "endpoint"}},
+                "workload": {"arrivals": {"poisson": "20/s"}, "retry_after": None},
+                "faults": [{"at": "1s", **fault}]}
+    [row] = answer(folder, scenario)["failures"]
+    assert (row["peer"], row["top_server"]) == ("web", "n3")
+
+
+@pytest.mark.needs("balancing")
 def test_a_frozen_balancer_gets_the_blame_for_its_timeouts(folder):
     web = {"count": 2, "algorithm": "endpoint", "config": {"service": "100ms", "concurrency": 100}}
     scenario = {"nodes": {"lb": {"algorithm": "balancer", "members": ["web"]}, "web": web},
