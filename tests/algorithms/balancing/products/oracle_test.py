@@ -89,6 +89,8 @@ RULES = [
     case_of("nginx: a POST is sent once", "proxy_read_timeout 2s", "freeze", posts=True),
     case_of("nginx: a 503 that is passed on is no failure", "proxy_next_upstream http_503", "503",
             posts=True),
+    case_of("nginx: with one try, every 503 is passed on",
+            "proxy_next_upstream http_503; proxy_next_upstream_tries 1", "503"),
     case_of("nginx: non_idempotent",
             "proxy_read_timeout 2s; proxy_next_upstream timeout non_idempotent", "freeze",
             posts=True),
