@@ -141,6 +141,7 @@ def main():
     missing = []
     try:
         results = data.together([data.read(place) for place in options.places])
+        style.wishes.is_incomplete = any(map(data.is_incomplete, options.places))
         if named := [name for name in options.metrics or [] if name != "violated"]:
             metrics.chosen(results, named)
     except data.NoData as why:

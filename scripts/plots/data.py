@@ -455,6 +455,11 @@ def read(path):
     raise NoData(f"{path}: neither a run nor a sweep wrote this: no metrics.csv and no runs.csv")
 
 
+def is_incomplete(path: str) -> bool:
+    summary = os.path.join(path, "summary.json")
+    return os.path.exists(summary) and read_json(summary).get("complete") is False
+
+
 def differing(values, path=""):
     """{path: its value in each scenario} for the settings in which the scenarios differ."""
     first = values[0]

@@ -41,6 +41,7 @@ class Wishes:
     size: tuple = None  # (width, height) in inches
     names: dict = field(default_factory=dict)  # The keys are the texts that they replace.
     used_names: set = field(default_factory=set)
+    is_incomplete: bool = False  # Every title then says so, even an empty one.
 
 
 wishes = Wishes()
@@ -100,6 +101,8 @@ def set_title(fig, *lines):
     """Sets the lines as the title, unless the user has chosen another one or none."""
     if wishes.title is not None:
         lines = [wishes.title]
+    if wishes.is_incomplete:
+        lines = [*lines, "Incomplete: the command was stopped before its last run."]
     width = int(fig.get_figwidth() * 13)
     if text := "\n".join(textwrap.fill(line, width) for line in lines if line):
         fig.suptitle(text, x=0.01, ha="left", fontsize=10)

@@ -40,6 +40,16 @@ SCENARIO = """{
 """
 
 
+def test_the_picture_of_an_incomplete_result_says_so(folder):
+    (folder / "s.json").write_text(SCENARIO, encoding="utf-8")
+    simulator.ballast("sweep", "s.json", "--profile", "none", "--seeds", "1..6", "--out", "out")
+    summary = json.loads((folder / "out/summary.json").read_text())
+    for is_complete in (True, False):
+        (folder / "out/summary.json").write_text(json.dumps(summary | {"complete": is_complete}))
+        simulator.ballast("plot", "out", "--out", "p.svg")
+        assert ("Incomplete" in (folder / "p.svg").read_text()) != is_complete
+
+
 @pytest.mark.shared_folder
 class Plots(simulator.Case):
     @classmethod
