@@ -157,15 +157,10 @@ class Rules(simulator.Case):
         self.command_error("import p --out o.json", 64, "missing_argument", "--route", "/b")
 
     def test_frontends_and_listeners_that_differ_are_a_choice(self):
-        def frontends(first):
-            (self.folder / "p").write_text(
-                f"frontend a\n{first}\ndefault_backend b\nfrontend limited\nrate-limit sessions 5\n"
-                "default_backend b\nbackend b\nserver s 10.0.0.1:80\n")
-
-        frontends("log global")
+        (self.folder / "p").write_text(
+            "frontend a\ndefault_backend b\nfrontend limited\nrate-limit sessions 5\n"
+            "default_backend b\nbackend b\nserver s 10.0.0.1:80\n")
         self.command_error("import p --out o.json", 64, "missing_argument", "limited")
-        frontends("http-request redirect scheme https")
-        self.command("import p --out o.json", 2, "rate-limit")
 
         def listener(*filters):
             routes = [{"match": {"prefix": "/"}, "route": {"cluster": "c"}}]
@@ -176,7 +171,7 @@ class Rules(simulator.Case):
 
         host = {"endpoint": {"address": {"socket_address": {"address": "10.0.0.1"}}}}
         cluster = {"name": "c", "load_assignment": {"endpoints": [{"lb_endpoints": [host]}]}}
-        for filters, code in (["envoy.filters.http.fault"], 64), ([], 0):
+        for filters, code in (["envoy.filters.http.fault"], 64), (["envoy.filters.http.cors"], 0):
             (self.folder / "p").write_text(json.dumps({"static_resources": {
                 "listeners": [listener(), listener(*filters)], "clusters": [cluster]}}, indent=1))
             self.command("import p --out o.json", code)
@@ -311,6 +306,8 @@ class Rules(simulator.Case):
                  **cluster}]}))
 
         self.assertEqual(config()["timeout"], "8s")
+        self.assertEqual(
+            config(common_http_protocol_options={"idle_timeout": "2s"})["keepalive_timeout"], "2s")
         self.assertEqual(config(circuit_breakers={"thresholds": [{"max_connections": 1024}]}),
                          config())
         for status in "unhealthy", 3:

@@ -467,6 +467,11 @@ bool read_protocol(const Value& value, Draft& draft) {
   for (const Value& each : value.children) {
     if (!each.key.ends_with("protocol_options") && each.key != "explicit_http_config") continue;
     draft.inventory.mark_read(id_of(each));
+    if (has(each, "idle_timeout") && !draft.has("connections")) {
+      const Directive line = directive_of(read_key(each, "idle_timeout", draft), "idle_timeout");
+      const Duration time = time_of(line, draft).value_or(Duration{});
+      draft.take(line, "keepalive_timeout", time.ns == 0 ? "null" : json_of(time));
+    }
     is_http2 |= read_protocol(each, draft) || each.key == "http2_protocol_options";
   }
   return is_http2;
@@ -554,13 +559,13 @@ void read_failure_percentage(const Value& outlier, Draft& draft) {
 // passes all filters of a list, but only one of the listeners or routes.
 std::string settings_around(const Value& value, const Value* action) {
   std::string settings;
+  const bool is_list = value.is(Value::Kind::array);
   for (const Value& child : value.children) {
-    if (encloses(child, action)) {
+    const std::string& name = is_list ? at(child, "name").text : child.key;
+    if (encloses(child, action) || child.key.ends_with("filters")) {
       settings += settings_around(child, action);
-    } else if (value.is(Value::Kind::array)
-                   ? value.key.ends_with("filters")
-                   : !is_among(child.key, label_keys) &&
-                         rule_for(envoy_rules(), {child.key}).fate != Fate::harmless) {
+    } else if ((!is_list || value.key.ends_with("filters")) && !is_among(child.key, label_keys) &&
+               rule_for(envoy_rules(), {name}).fate != Fate::harmless) {
       settings += child.key + to_json(child);
     }
   }

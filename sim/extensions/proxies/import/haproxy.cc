@@ -208,9 +208,10 @@ class Backend {
     const Directive* balance = last_["balance"];
     const bool waits_in_turn = balance == nullptr || balance->word(1).empty() ||
                                is_among(balance->word(1), "roundrobin static-rr first");
-    if (waits_in_turn && std::ranges::any_of(draft_.servers, &Server::is_backup) &&
+    const auto backup = std::ranges::find_if(draft_.servers, &Server::is_backup);
+    if (waits_in_turn && backup != draft_.servers.end() &&
         std::ranges::any_of(draft_.servers, &Server::max_connections))
-      draft_.set("takeover_stalls_queue", "true");
+      draft_.take(backup->directive, "takeover_stalls_queue", "true");
   }
 
   // Further clients wait until they are accepted, and no timeout of HAProxy runs for them.
@@ -552,11 +553,6 @@ Frontend frontend_of(const Section& section, const std::vector<Section>& section
   return frontend;
 }
 
-bool redirects_all(const Directive* line) {
-  const auto is_condition = [](const std::string& word) { return is_among(word, "if unless"); };
-  return keyword_of(*line).back() == "redirect" && std::ranges::none_of(line->words, is_condition);
-}
-
 // Returns all that a frontend says and that is not harmless.
 std::string settings_of(const Frontend& frontend, const std::vector<const Directive*>& lines) {
   std::string settings;
@@ -589,7 +585,7 @@ const Section& entrance_of(const Section& backend, const std::vector<Section>& s
       leads_there = true;
       is_default |= line->words.size() == 2;
     }
-    if (!leads_there || std::ranges::any_of(lines, redirects_all)) continue;
+    if (!leads_there) continue;
     entrances.push_back(&section);
     routes.push_back({section.head.at, section.head.word(1), is_default,
                       settings_of(frontend_of(section, sections, draft), lines)});
@@ -666,7 +662,9 @@ void read_haproxy(std::string_view text, std::uint32_t source, Draft& draft) {
         {"assumed_new_connections",
          "each request comes on a new connection, and so opens one to its server"});
   draft.result.assumed.push_back(
-      {"assumed_version", "the version is 2.6; the other is \"like\": \"haproxy 3.4\""});
+      {"assumed_version",
+       std::string("the version is 2.6; the other is \"like\": \"haproxy 3.4\"") +
+           (draft.has("takeover_stalls_queue") ? ", without takeover_stalls_queue" : "")});
 }
 
 }  // namespace ballast::importing
