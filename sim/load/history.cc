@@ -98,9 +98,10 @@ void HistoryRecorder::note_arrival(const RequestId& request, NodeId server) {
 
 void HistoryRecorder::note_passing_on(const RequestId& request, NodeId from, NodeId to, Time at) {
   Session* session = open_session_of(request);
-  if (session == nullptr || (session->owing_server && session->owing_server != from)) return;
+  if (session == nullptr) return;
+  // A proxy's next attempt goes on with the wait for those before it.
+  if (!session->owing_server || session->owing_server == from) session->owing_since = at;
   session->owing_server = to;
-  session->owing_since = at;
 }
 
 void HistoryRecorder::note_answer(const RequestId& request, NodeId server) {

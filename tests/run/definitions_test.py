@@ -53,6 +53,18 @@ def test_a_timeout_names_the_server_behind_the_balancer(fault, folder):
 
 
 @pytest.mark.needs("balancing")
+def test_a_timeout_names_the_server_of_the_last_attempt(folder):
+    scenario = {"nodes": {"lb": {"algorithm": "balancer", "members": ["web"],
+                                 "config": {"like": "nginx", "max_fails": 0}},
+                          "web": {"count": 2, "algorithm": "endpoint"}},
+                "workload": {"arrivals": {"poisson": "20/s"}, "retry_after": None},
+                "faults": [{"at": "1s", "crash": {"nodes": "n2", "refuse": True}},
+                           {"at": "1s", "pause": "n3"}]}
+    [row] = answer(folder, scenario)["failures"]
+    assert (row["top_server"], row["top_share"]) == ("n3", 1)
+
+
+@pytest.mark.needs("balancing")
 def test_a_frozen_balancer_gets_the_blame_for_its_timeouts(folder):
     web = {"count": 2, "algorithm": "endpoint", "config": {"service": "100ms", "concurrency": 100}}
     scenario = {"nodes": {"lb": {"algorithm": "balancer", "members": ["web"]}, "web": web},
