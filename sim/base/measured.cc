@@ -19,9 +19,9 @@ struct MeasuredUnit {
 };
 constexpr MeasuredUnit measured_units[] = {
     {"s", 9, " s sec secs second seconds "},
-    {"ms", 6, " ms msec msecs millis millisecond milliseconds "},
-    {"us", 3, " us \u00b5s \u03bcs usec usecs micros microsecond microseconds "},
-    {"ns", 0, " ns nsec nsecs nanos nanosecond nanoseconds "}};
+    {"ms", 6, " ms msec msecs millis millisec millisecond milliseconds "},
+    {"us", 3, " us \u00b5s \u03bcs usec usecs micros microsec microsecond microseconds "},
+    {"ns", 0, " ns nsec nsecs nanos nanosec nanosecond nanoseconds "}};
 
 class Scanner {
  public:
