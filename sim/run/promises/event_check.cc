@@ -50,9 +50,9 @@ bool EventRunCheck::is_named(const StatedFact& heard, std::string_view name) con
 
 bool EventRunCheck::is_in_doubt(const EventField& field) {
   const std::pair reading{field.name, field.as_logged ? other_reading_of(field) : field.json};
-  if (!reading.second.contains('.')) return false;
-  (field.as_logged ? logged_fractions_ : stated_fractions_).insert(reading);
-  return logged_fractions_.contains(reading) && stated_fractions_.contains(reading);
+  if (reading.second.empty()) return false;
+  (field.as_logged ? other_readings_ : stated_values_).insert(reading);
+  return other_readings_.contains(reading) && stated_values_.contains(reading);
 }
 
 std::optional<EventKey> EventRunCheck::key_of(const StatedFact& heard, const FieldNames& wanted) {

@@ -61,7 +61,7 @@ class EventRunCheck : public RunCheck, public RunListener {
   bool is_in_doubt(const EventField& field);
 
   // Each element has the name of a field, and JSON.
-  std::set<std::pair<std::string, std::string>> logged_fractions_, stated_fractions_;
+  std::set<std::pair<std::string, std::string>> other_readings_, stated_values_;
 };
 
 // Returns an `Entry` for each check of the type `Spec` in the scenario, which it refers to.

@@ -38,7 +38,8 @@ auto search_line(const Regex& pattern, std::string_view line, std::string_view a
 // Writes a field of a user event. It becomes a number only if that keeps its digits, so that the
 // ids "007" and "7" remain different, and so do the versions "1.1" and "1.10".
 void write_field(JsonWriter& w, std::string_view text) {
-  static const Regex number(R"(0|-?[1-9]\d{0,17}|-?(0|[1-9]\d{0,17})\.(0+|\d*[1-9]))");
+  static const Regex number(
+      R"(0|-?[1-9]\d{0,17}|-?(0|[1-9]\d{0,17})\.(0+|\d*[1-9])|-?\d(\.\d+)?[eE][-+]\d{1,3})");
   static const Regex boolean("(?i)true|false");
   number.matches(text) || boolean.matches(text) ? w.raw(lower(text)) : w.value(utf8(text));
 }
@@ -54,6 +55,8 @@ class ServerChannel final : public Channel {
  public:
   explicit ServerChannel(const Launch& launch) : launch_(launch), spec_(server_of(launch)) {
     spec_.ready.port = spec_.awaited_port();
+    for (const auto& [name, regex, at] : spec_.never_logs.members)
+      forbidden_before_end_.emplace(name, Regex(formatted("(?:{}).", regex.source())));
   }
 
   void probe() override {
@@ -265,13 +268,16 @@ class ServerChannel final : public Channel {
     log.begin_array().value(visible(kept)).value(read_line(line, line_end, effects)).end_array();
   }
 
-  // The rest of a line may never come. It can mend a match only if the pattern asks for the end.
+  // The rest of a line may never come. A match stands whatever follows, if it does so before a
+  // letter and before a blank: a pattern can tell no more about the next character.
   void read_unfinished_lines(JsonWriter& log) {
-    for (const auto& [name, regex, at] : spec_.never_logs.members) {
-      if (regex.source().contains('$') || regex.source().contains("\\z")) continue;
+    for (const auto& [name, regex] : forbidden_before_end_) {
       for (const std::string_view text : incarnation_->unfinished_lines()) {
         const std::string line = without_colours(utf8(text));
-        if (line.empty() || !search_line(regex, line, without_tabs(line)) ||
+        const auto matches_before = [&](char next) {
+          return search_line(regex, line + next, without_tabs(line + next)).has_value();
+        };
+        if (line.empty() || !matches_before('x') || !matches_before(' ') ||
             !seen_.forbidden_beginnings.insert(name).second)
           continue;
         const std::string kept = kept_part_of(piece_without_secrets(line));
@@ -369,6 +375,8 @@ class ServerChannel final : public Channel {
 
   Launch launch_;
   ServerSpec spec_;
+  // These are the patterns of `never_logs`, each followed by any character.
+  std::map<std::string, Regex> forbidden_before_end_;
   std::optional<HostedIncarnation> incarnation_;
   // In this incarnation.
   struct {

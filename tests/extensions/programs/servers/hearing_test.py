@@ -37,7 +37,7 @@ class Lines(ServerCase):
         self.play(alone(group), 0)
 
     def test_a_line_is_forbidden_before_it_ends_unless_its_rest_could_mend_it(self):
-        forbidden = {"panic": r"\bPANIC\b", "error": "^errors: .*[^0]$"}
+        forbidden = {"panic": r"\bPANIC|^FATAL$", "error": r"^errors: (.*[^0]$|1\b)"}
         for place in ("", ">>/var/log/a.log"):
             self.play(alone(shell(f"sleep 1; printf '%09000d PANIC' 0 {place}",
                                   never_logs=forbidden)), 1)
