@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <ranges>
 
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/host/control.h"
@@ -69,9 +70,14 @@ void FileCache::give_number_to_folder(const std::string& path) {
   now_ = now;
 }
 
-// The copies count as written back, and so must the changes of names before them.
+// The copies count as written back. So must the changes of names in the folder, and those before.
 void FileCache::take_over(const ImageTree& files, const std::string& root) {
-  for (FileChange& change : cache_[0]) change.made = now_ - writeback_age;
+  const std::string folder = files.begin()->first + '/';
+  bool is_needed = false;
+  for (FileChange& change : cache_[0] | std::views::reverse) {
+    is_needed |= change.added.starts_with(folder) || change.removed.starts_with(folder);
+    if (is_needed) change.made = now_ - writeback_age;
+  }
   for (const auto& [path, file] : files) {
     const std::string real = folder_ + path;
     if (S_ISDIR(file.mode)) {

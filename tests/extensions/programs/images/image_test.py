@@ -122,6 +122,33 @@ def test_a_renamed_folder_of_a_volume_is_whole_after_a_power_loss(seed):
     assert log()[0] in ("old", "new") and log()[1:] == ["1", "5", "6", "4", "2", "3"]
 
 
+def test_a_lock_on_a_file_of_the_image_excludes_the_processes_of_its_own_node():
+    image({"lock": "", "data/lock": ""})
+    text = """for file in /lock /data/lock; do
+        flock $file sh -c 'sleep 1; echo first' & sleep 0.1
+        flock -n -s $file -c "echo early"; flock -s $file flock -s $file -c "echo second"; done"""
+    play({"app": script(text, count=2, volumes=["/data"])})
+    assert log(1) == log(2) == ["first", "second"] * 2
+    assert [round(time) for time, _ in timed_log(2)] == [1, 1, 2, 2]
+
+
+def test_a_reader_of_a_file_in_a_volume_sees_later_writes():
+    image({"data/f": "1\n"})
+    play({"app": script("exec 3</data/f; echo 2 >>/data/f; cat <&3", volumes=["/data"])})
+    assert log() == ["1", "2"]
+
+
+def test_the_rename_of_a_folder_syncs_no_other_name():
+    image({"data/old/f": ""})
+    outcomes = set()
+    for seed in range(8):
+        play({"app": script("""[ -e /done ] && ls -1 /data && sleep 999
+            cd /data; : >tmp; : >/done; sync; mv tmp state; mv old new""", volumes=["/data"])},
+             seed=seed, faults=[{"at": "2s", "crash": 1, "for": "1s"}])
+        outcomes.add(log()[1])
+    assert outcomes == {"tmp", "state"}
+
+
 def test_a_volume_within_memory_lies_on_the_disk():
     image()
     play({"app": script("cat /dev/shm/v/f 2>/dev/null; echo kept >/dev/shm/v/f; sync",

@@ -12,7 +12,7 @@ import tarfile
 
 import simulator
 
-TOOLS = "sh cat ls rm mv ln mkdir rmdir stat chmod chown readlink id env sleep sync setpriv"
+TOOLS = "sh cat ls rm mv ln mkdir rmdir stat chmod chown readlink id env sleep sync setpriv flock"
 
 
 def link(target):

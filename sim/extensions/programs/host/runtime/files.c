@@ -52,7 +52,34 @@ long refuse_change(const Path* path) {
 
 // A project file lies beside the program or in memory. Its times are hidden.
 static const Kind project_file = {.begin_sync = sync_nothing, .is_file = true};
-static const Kind shared_file = {.begin_sync = sync_nothing, .is_file = true};
+
+// Sets a lock on the bytes from `start` on. With F_OFD_GETLK, this returns whether another has one.
+static bool lock_bytes(int descriptor, int command, short type, long start, long count) {
+  struct flock range = {.l_type = type, .l_whence = SEEK_SET, .l_start = start, .l_len = count};
+  return KERNEL(fcntl, descriptor, command, &range) == 0 && range.l_type != F_UNLCK;
+}
+
+// All nodes share the image's real file, so each has two bytes of its own there, far beyond the
+// end. A read lock on the first stands for LOCK_EX, and one on the second for LOCK_SH.
+static long lock_of_image(int descriptor, int operation) {
+  if (!has_image) return 0;  // A lock on the machine's file could disturb other programs.
+  const long first = (long)(digest_of_private_folder() >> 3) * 2;
+  const bool is_exclusive = (operation & LOCK_EX) != 0;
+  shared.has_locked_image = true;
+  lock_bytes(descriptor, F_OFD_SETLK, F_UNLCK, first, 2);
+  if (!(operation & LOCK_UN)) {
+    if (lock_bytes(descriptor, F_OFD_GETLK, F_WRLCK, first, is_exclusive ? 2 : 1))
+      return operation & LOCK_NB ? -EAGAIN : poll_for(never, 0);
+    lock_bytes(descriptor, F_OFD_SETLK, F_RDLCK, is_exclusive ? first : first + 1, 1);
+  }
+  has_changed = true;
+  return 0;
+}
+
+static void close_shared(int descriptor) { has_changed |= shared.has_locked_image; }
+
+static const Kind shared_file = {
+    .lock = lock_of_image, .begin_sync = sync_nothing, .close = close_shared, .is_file = true};
 
 static long read_entropy_at(int descriptor, struct iovec room, long offset) {
   return fill_random(room.iov_base, room.iov_len);
@@ -91,7 +118,6 @@ static long set_flags_of_own(int descriptor, long flags) {
   return KERNEL(fcntl, descriptor, F_SETFL, flags & ~O_DIRECT);
 }
 
-// Only the guest's own files are locked, because other nodes and runs share the machine's.
 static long lock_own(int descriptor, int operation) {
   const long result = KERNEL(flock, descriptor, operation | LOCK_NB);
   has_changed |= result == 0;

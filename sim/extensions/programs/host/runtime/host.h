@@ -210,6 +210,7 @@ typedef struct __attribute__((aligned(page_size))) {
   size_t deferred_size;
   int holders[4 * max_sockets];  // See Descriptor::holders. A free slot has 0.
   int own_sdk_streams;           // This counts the streams that sdk.c has handed out.
+  bool has_locked_image;         // See lock_of_image().
   KnownLook looks[1 << 14];      // See may_see().
   // The latest answers of this edition. They are replaced in turn, because the number of questions
   // must not depend on real inodes.
@@ -550,6 +551,9 @@ extern bool has_image;
 void start_paths(const char* private_folder, const char* image, const char* working_folder);
 // Takes the folders that are file systems of their own, one in each line.
 void start_mounts(const char* lines);
+bool lies_on_mount(const Path* path);
+// Differs between all incarnations of nodes that this machine runs. The guest must never see it.
+uint64_t digest_of_private_folder(void);
 // Sets guest_program, which /proc/self/exe leads to.
 void set_program(const Path* path);
 // Both follow the symbolic links of the node and its image, but the second not at the last name.

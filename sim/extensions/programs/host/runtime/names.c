@@ -26,6 +26,8 @@ static const char* mount_of(const Path* path) {
   return found;
 }
 
+bool lies_on_mount(const Path* path) { return mount_of(path)[0] != 0; }
+
 static bool is_mount_point(const Path* path) {
   return compare(path->guest.chars, mount_of(path)) == 0;
 }
@@ -77,7 +79,7 @@ static long check_replacement(const Path* old, const Path* new, bool may_replace
 
 // As in Docker's overlay, a folder of the image cannot be renamed, except within a volume.
 static long take_over_folder(Path* path) {
-  const long error = mount_of(path)[0] == 0 ? -EXDEV : prepare_own(path);
+  const long error = lies_on_mount(path) ? prepare_own(path) : -EXDEV;
   if (error != 0) return error;
   ask_about((struct ControlQuestion){.what = control_take_folder}, path->guest.chars, "");
   memset(shared.looks, 0, sizeof shared.looks);

@@ -103,6 +103,8 @@ static uint64_t with_text(uint64_t digest, const Text* text) {
   return next_random(&digest);
 }
 
+uint64_t digest_of_private_folder(void) { return with_text(0, &private_folder); }
+
 enum { is_visible = 1 << (look_behind_own + 1), flag_bits = look_behind_own + 2 };
 
 static uint64_t digest_of(const Path* path) {
@@ -244,7 +246,10 @@ long resolve_with(int flags, int directory_descriptor, const char* name, Path* p
   const long seen = may_see(path, look_by_name);
   if (seen == 0) clear(&path->shared);
   if (path->is_in_image) path->image_file = seen;
-  return 0;
+  // A file of a volume must stay the same for all who hold it, so the guest sees only its copy.
+  const bool needs_copy =
+      path->image_file != 0 && lies_on_mount(path) && shared_type(path) == S_IFREG;
+  return needs_copy ? take_over(path) : 0;
 }
 
 long resolve(int directory_descriptor, const char* name, Path* path) {
