@@ -102,10 +102,22 @@ std::string markdown_page(const Kind& kind) {
   title[0] = static_cast<char>(title[0] - 'a' + 'A');
   std::string text = reference_opening(title, "describe " + std::string(kind.many));
   text += kind.one == "policy" ? products_table() + "\n" : "";
+  std::string special;
   for (const Entry& entry : kind.entries()) {
+    if (kind.one == "algorithm" && !entry.area.empty()) {
+      special += markdown_row(
+          {markdown_code(entry.name), std::string(entry.area), markdown(entry.summary)});
+      continue;
+    }
     text += "## " + entry.name + "\n\n" + markdown(entry.summary) +
             (entry.source.empty() ? "" : " Source: " + markdown(entry.source) + ".") + "\n" +
             keys_list(option_rows(entry.options)) + "\n";
+  }
+  if (!special.empty()) {
+    text +=
+        "## Other services\n\n`ballast describe algorithm NAME --all` lists the options of "
+        "each.\n\n" +
+        markdown_head({"algorithm", "area", "what it is"}) + special + "\n";
   }
   text.pop_back();
   return text;

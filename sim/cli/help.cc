@@ -1,8 +1,11 @@
 #include "sim/cli/help.h"
 
+#include <map>
+
 #include "sim/base/escape.h"
 #include "sim/base/invocation.h"
 #include "sim/base/json_writer.h"
+#include "sim/cli/catalogue_entries.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/markdown.h"
 #include "sim/command/shipped.h"
@@ -85,17 +88,36 @@ std::string help_as_json(const std::string& name) {
 }
 
 std::string help_as_markdown(const std::string& name) {
+  constexpr std::size_t least_sharers = 3;
+  const auto row_of = [](const OptionSpec& option) {
+    const std::string form = option.shown_form();
+    return markdown_row(
+        {markdown_code(std::string(option.names) + (form.empty() ? "" : " " + form)),
+         markdown(option.help)});
+  };
+  std::map<std::string, std::size_t> commands_by_row;
+  for (const CommandSpec& spec : commands_named(name)) {
+    for (const OptionSpec& option : spec.options)
+      commands_by_row[row_of(option)] += option.names.starts_with('-');
+  }
   std::string text =
       reference_opening("Commands", "help") + std::string(program_spec().examples) + "\n";
+  std::string shared_rows;
+  for (const auto& [row, count] : commands_by_row) shared_rows += count >= least_sharers ? row : "";
+  if (!shared_rows.empty())
+    text += "\n## Shared options\n\n" + markdown_head({"option", "meaning"}) + shared_rows;
   for (const CommandSpec& spec : commands_named(name)) {
-    text += "\n## " + std::string(spec.name) + "\n\n" + markdown(spec.summary) + ".\n\n" +
-            markdown_head({"option", "meaning"});
+    std::string own_rows, shared;
     for (const OptionSpec& option : spec.options) {
-      const std::string form = option.shown_form();
-      text +=
-          markdown_row({markdown_code(std::string(option.names) + (form.empty() ? "" : " " + form)),
-                        markdown(option.help)});
+      if (commands_by_row[row_of(option)] >= least_sharers) {
+        add_listed(shared, markdown_code(option.long_name()));
+      } else {
+        own_rows += row_of(option);
+      }
     }
+    text += "\n## " + std::string(spec.name) + "\n\n" + markdown(spec.summary) + ".\n";
+    if (!own_rows.empty()) text += "\n" + markdown_head({"option", "meaning"}) + own_rows;
+    if (!shared.empty()) text += "\n[Shared options](#shared-options): " + shared + ".\n";
     text += "\n```text\n" + std::string(spec.examples) + "\n```\n";
   }
   return text;
