@@ -520,7 +520,7 @@ void Balancer::fail_attempt(PendingRequest& pending, Attempt& attempt, RetryOn f
       !is_status || (config_.retry_to == balancing::RetryTo::untried
                          ? pending.picks < members_.size() &&
                                retries_.allows(pending.request, pending, failure, now_)
-                         : config_.retries > 0 && config_.retries_on(failure));
+                         : config_.retries_on(failure));
   if (config_.connections && !is_status)
     close_long_lived_connection_of(pending, attempt.endpoint, step);
   ++members_[attempt.endpoint].counts.failed_attempts[failure_counter_index(failure)];

@@ -344,6 +344,9 @@ void read_pass(const Pass& pass, Draft& draft) {
   if (const Block* line = own("next_upstream_tries")) {
     const std::uint64_t tries = draft.number(*line, line->word(1), 1'000);
     draft.take(*line, "retries", std::to_string(tries == 0 ? 1'000 : tries - 1));
+    // An error status that nginx passes on is no failure of the server.
+    if (tries == 1 && conditions != nullptr)
+      return draft.note(*conditions, Fate::harmless, "a request has only one try");
   }
   if (conditions != nullptr) read_conditions(*conditions, draft);
 }
