@@ -55,6 +55,7 @@ ALLOWED = {
     ("file", "sim/extensions/programs/host/stepper.cc"):
         "looks whether a program has loaded the library",
     ("file", "sim/extensions/programs/host/file_cache.cc"): "the private folder of a program",
+    ("file", "sim/extensions/programs/host/file_cache_image.cc"): "copies into that folder",
     ("file", "sim/extensions/programs/templates/scenario.cc"): "lists the commands of a template",
     ("file", "sim/extensions/programs/host/guest.cc"): "finds the executable of a command",
     ("environment", "sim/extensions/programs/host/guest.cc"):

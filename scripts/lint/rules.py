@@ -65,7 +65,7 @@ THIRD_PARTY = [
     (r"(sys/.*|unistd\.h|fcntl\.h|fnmatch\.h|poll\.h|signal\.h|spawn\.h|csignal)$",
      r"(sim/cli|sim/command|sim/.*/commands|tests)/|sim/scenario/read_file\.cc$"
      r"|sim/output/files/output\.cc$"
-     r"|sim/extensions/programs/(child|sdk/output|host/(file_cache|guest|software|stepper))\.cc$"
+     r"|sim/extensions/programs/(child|sdk/output|host/(file_cache\w*|guest|software|stepper))\.cc$"
      r"|sim/extensions/programs/templates/command_runner\.cc$",
      "only commands, and the code for files and child processes, talk to the operating system"),
 ]

@@ -15,7 +15,7 @@ def test_the_vocabulary_grows_only_on_purpose():
     """Everybody must read past each new word. Before you raise a number, see whether users can say
     the same with what they have, or whether another word can go."""
     assert json.loads(simulator.call(simulator.ROOT / "scripts/vocabulary").stdout) == {
-        "commands": 26, "options": 102, "keys": 384, "checks": 105}
+        "commands": 26, "options": 102, "keys": 385, "checks": 105}
 
 
 def longest_list(text):

@@ -164,10 +164,12 @@ class Rules(simulator.Case):
 
         def listener(*filters):
             routes = [{"match": {"prefix": "/"}, "route": {"cluster": "c"}}]
-            return {"traffic_direction": "INBOUND", "filter_chains": [{"filters": [{"typed_config": {
-                "common_http_protocol_options": {"idle_timeout": "60s"},
-                "http_filters": [{"name": each} for each in (*filters, "envoy.filters.http.router")],
-                "route_config": {"virtual_hosts": [{"routes": routes}]}}}]}]}
+            names = *filters, "envoy.filters.http.router"
+            manager = {"common_http_protocol_options": {"idle_timeout": "60s"},
+                       "http_filters": [{"name": each} for each in names],
+                       "route_config": {"virtual_hosts": [{"routes": routes}]}}
+            return {"traffic_direction": "INBOUND",
+                    "filter_chains": [{"filters": [{"typed_config": manager}]}]}
 
         host = {"endpoint": {"address": {"socket_address": {"address": "10.0.0.1"}}}}
         cluster = {"name": "c", "load_assignment": {"endpoints": [{"lb_endpoints": [host]}]}}

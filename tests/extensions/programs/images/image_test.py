@@ -107,7 +107,7 @@ def test_a_volume_is_a_file_system_that_begins_with_the_images_folder():
         stat -c %u /data/old.new; stat -c %Y /data/old.new/f; cat /data/old.new/l; ls /data
         ln /tmp/t /data/t || ln /fresh/t /data/t || echo apart
         rm /fresh/t; rmdir /fresh || echo busy""", volumes=["/data", "/fresh"])})
-    assert log() == ["renamed", "renamed", "copied", "70", "5000", "one", "old.new", "apart", "busy"]
+    assert log() == "renamed renamed copied 70 5000 one old.new apart busy".split()
 
 
 @pytest.mark.parametrize("seed", range(6))

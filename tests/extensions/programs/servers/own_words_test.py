@@ -48,10 +48,10 @@ class Events(ApplicationCase):
 
     def test_a_fraction_that_log_and_sdk_spell_differently_is_in_doubt(self):
         by_sdk = """echo '{"job_ran": {"job": %s}}' >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"""
-        for logged, stated, code in [("19.50", "19.5", 2), ("2.0", '"2.0"', 2), ("1.5", "1.50", 1),
-                                     ("3.10", '"3.10"', 1), ("1e-05", "1e-05", 1), ("1e3", "1000", 2),
-                                     ("3.10", '"3.1"', 0),
-                                     ("3.1", '"3.10"', 0)]:
+        for logged, stated, code in [
+                ("19.50", "19.5", 2), ("2.0", '"2.0"', 2), ("1e3", "1000", 2), ("1.5", "1.50", 1),
+                ("3.10", '"3.10"', 1), ("1e-05", "1e-05", 1), ("3.10", '"3.1"', 0),
+                ("3.1", '"3.10"', 0)]:
             lines = [f"echo ran job {logged}", by_sdk % stated]
             for ordered in (lines, lines[::-1]):
                 self.play_app(code, shell(*ordered, facts=JOB_RAN), check=ONCE)
