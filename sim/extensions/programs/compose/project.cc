@@ -270,7 +270,8 @@ class ProjectReader {
         continue;
       }
       if (is_true(get(declared, "external")) || declared.find("driver_opts") != nullptr)
-        remark(each.at, mount.source, Fate::ignored, "the volume's present data is not copied");
+        remark(each.at, mount.source, Fate::ignored,
+               "a node has neither the volume's present data nor its driver's options");
       if (const Value* name = declared.find("name")) mount.source = text_of(*name);
       service.mounts.push_back(mount);
     }
