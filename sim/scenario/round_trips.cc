@@ -37,42 +37,30 @@ std::optional<Duration> round_trip_in(Table& table, const Column& column) {
   return time > longest_delay ? std::nullopt : time;
 }
 
-// The units that the titles and the first heading mention. A text states one as "(us)" or "[us]",
-// or ends with "in us". Elsewhere the word may mean something else, as in "Latency in the US".
-class UnitsOfTitles {
- public:
-  void add(std::string_view title) {
-    constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyz\u00b5\u03bc";
-    const std::string text =
-        " " + std::string(title.substr(0, title.find_last_not_of(" \t.,;\"") + 1));
-    const std::string small = lower(text);
-    for (std::size_t at = 0; (at = small.find_first_of(letters, at)) != small.npos;) {
-      const std::string word = small.substr(at, small.find_first_not_of(letters, at) - at);
-      at += word.size();
-      const std::string_view unit = unit_named(word);
-      if (unit.empty()) continue;
-      is_stated_[unit] |= text.contains(" (" + word + ")") || text.contains(" [" + word + "]") ||
-                          text.ends_with(" in " + word);
-    }
-  }
+// Returns whether a word of a text names a unit other than milliseconds. It may mean something else
+// there, as in "Latency in the US", or belong to another figure, so the user must then decide.
+bool mentions_other_unit(std::string_view text) {
+  constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyz'\u00b5\u03bc";
+  return std::ranges::any_of(lower(text) | std::views::chunk_by([&](char a, char b) {
+                               return letters.contains(a) && letters.contains(b);
+                             }),
+                             [](const auto& word) {
+                               const std::string_view unit = unit_named(std::string_view(word));
+                               return !unit.empty() && unit != "ms";
+                             });
+}
 
-  // Bare numbers have this unit. It is empty if the user must name it.
-  std::string_view of_numbers() const {
-    if (is_stated_.empty()) return "ms";
-    const auto [unit, is_stated] = *is_stated_.begin();
-    return is_stated_.size() == 1 && (is_stated || unit == "ms") ? unit : "";
-  }
-
- private:
-  std::map<std::string_view, bool> is_stated_;
-};
+// Returns the unit of bare numbers below these titles. It is empty if the user must name it.
+std::string_view unit_below(std::string_view titles) {
+  return mentions_other_unit(titles) ? "" : "ms";
+}
 
 RoundTrips read_pings(RecordingLines& file, Table& table, const Column& from, const Column& to,
-                      const UnitsOfTitles& titles) {
+                      std::string_view titles) {
   std::optional<Column> time = table.column_for("rtt", headings_of_pings);
   if (time && time->unit.empty() &&
       table.find(headings_of_pings).value_or(from).index == time->index)
-    time->unit = titles.of_numbers();
+    time->unit = unit_below(titles);
   if (!time) time = table.column_for("rtt", headings_of_other_times);
   if (!time) {
     file.problems().add(ErrorCode::missing_key, file.at(),
@@ -115,18 +103,18 @@ void add_name(const std::string& name, Position at, std::set<std::string>& known
   }
 }
 
-// The first heading of a matrix may be that of a column of times, such as rtt_us.
-std::string_view unit_of_matrix(RecordingLines& file, const Table& table, UnitsOfTitles titles) {
+// The first heading of a matrix may be that of a column of times, such as rtt_us or "from/to (us)".
+std::string_view unit_of_matrix(RecordingLines& file, const Table& table, std::string_view titles) {
   if (const NamedColumn* const named = file.named("rtt"); named != nullptr && !named->unit.empty())
     return named->unit;
-  for (const auto time : {table.find(headings_of_pings), table.find(headings_of_other_times)}) {
+  for (const auto time : {table.find(headings_of_pings), table.find(headings_of_other_times),
+                          table.find("from_to")}) {
     if (time && time->index == 0 && !time->unit.empty()) return time->unit;
   }
-  titles.add(table.headings().front());
-  return titles.of_numbers();
+  return unit_below(table.headings().front() + '\n' + std::string(titles));
 }
 
-RoundTrips read_matrix(RecordingLines& file, Table& table, const UnitsOfTitles& titles) {
+RoundTrips read_matrix(RecordingLines& file, Table& table, std::string_view titles) {
   if (file.has_named_columns()) {
     file.problems().add(ErrorCode::missing_key, file.at(),
                         "the file lacks the columns that its name gives; for a matrix, " +
@@ -177,7 +165,7 @@ bool has_only_names(RecordingLines& file) {
 // `ahead` reads the same text.
 RoundTrips read_either_form(RecordingLines& file, RecordingLines& ahead) {
   ahead.next();
-  UnitsOfTitles titles;
+  std::string titles;
   while (file.next()) {
     const bool has_next_line = ahead.next();
     Table table(file);
@@ -188,7 +176,7 @@ RoundTrips read_either_form(RecordingLines& file, RecordingLines& ahead) {
       if (table.is_json()) return {};
       if (!has_next_line || !has_only_names(ahead)) return read_matrix(file, table, titles);
     }
-    titles.add(file.line());
+    titles.append(file.line()) += '\n';
   }
   return {};
 }

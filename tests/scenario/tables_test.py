@@ -282,10 +282,8 @@ def delay_between_zones(folder, text, code=(0, 2)):
 @pytest.mark.parametrize("beginning, number", [
     ("avg_us", 62_000), ("from/to (µs)", 62_000), ("RTT (US)", 62_000), ("avg(s)", 0.062),
     ("p50_us", 62_000), ("rtt-us", 62_000), ("RTT us", 62_000), ("RTT (usecs)", 62_000),
-    *((title + "\nfrom", number) for title, number in [
-        ("Round trips in microseconds", 62_000), ("Round trips in seconds.", 0.062),
-        ("RTT (us) between racks", 62_000), ("Latency [s] of regions", 0.062),
-        ("Milliseconds between our data centres", 62)])])
+    ("Milliseconds between our data centres\nfrom", 62), ("Last week's pings\nfrom", 62),
+    ("Round trips in microseconds\nrtt_us", 62_000)])
 def test_a_matrix_has_the_unit_that_it_states(beginning, number, folder):
     assert delay_between_zones(folder, f"{beginning},east,west\neast,,{number}\n") == "31ms"
 
@@ -327,8 +325,8 @@ def test_each_way_of_saving_gives_the_same_round_trip(seed, folder):
 @pytest.mark.parametrize("title", [
     "Latency in us and eu regions", "Average of 60 seconds of ping", "Regions (US)", "Unit: us",
     "Latency(s)", "RTT (us) of pings [ms]", "RTT-µs-p50", "usec_rtt", "RTT in µs—median",
-    "RTT in ms for all regions in us"])
-def test_a_unit_that_a_title_only_mentions_is_refused(title, rows, folder):
+    "RTT in ms for all regions in us", "Median RTT, probe interval (s): 5", "Pings in seconds"])
+def test_a_unit_in_a_title_is_not_guessed_to_be_that_of_the_times(title, rows, folder):
     delay_between_zones(folder, f"{title}\n{rows}\n", 65)
 
 
