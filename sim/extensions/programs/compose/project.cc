@@ -363,30 +363,28 @@ class ProjectReader {
   // A volume is shared if one node may write what another reads.
   void refuse_shared_mounts() {
     struct Use {
-      const Mount* first = nullptr;
+      const Mount* writer = nullptr;
       Words services;
       std::uint64_t nodes = 0;
-      bool is_written = false;
     };
     std::map<std::string, Use> uses;
     for (const Service& service : project_.services) {
       for (const Mount& mount : service.mounts) {
         if (mount.source.empty() || mount.kind == Mount::Kind::text) continue;
-        const Mount& outer = outermost_around(mount);
-        Use& use = uses[outer.source];
-        if (use.first == nullptr) use.first = &outer;
+        Use& use = uses[outermost_around(mount).source];
         std::error_code ignored;
-        use.is_written |= !mount.is_read_only && !(mount.kind == Mount::Kind::bind &&
-                                                   fs::is_regular_file(mount.source, ignored));
+        const bool is_file =
+            mount.kind == Mount::Kind::bind && fs::is_regular_file(mount.source, ignored);
+        if (use.writer == nullptr && !mount.is_read_only && !is_file) use.writer = &mount;
         if (std::ranges::contains(use.services, service.name)) continue;
         use.services.push_back(service.name);
         use.nodes += service.count;
       }
     }
     for (const auto& [source, use] : uses) {
-      if (use.nodes < 2 || !use.is_written) continue;
-      const bool is_bind = use.first->kind == Mount::Kind::bind;
-      remark(use.first->at,
+      if (use.nodes < 2 || use.writer == nullptr) continue;
+      const bool is_bind = use.writer->kind == Mount::Kind::bind;
+      remark(use.writer->at,
              is_bind ? fs::path(source).lexically_proximate(folder_).string() : source,
              Fate::ignored,
              formatted("the nodes of {} share this volume, but each has a disk of its own{}",

@@ -195,7 +195,6 @@ class ScenarioWriter {
       }
       if (mount.kind == Mount::Kind::bind && fs::exists(mount.source, ignored)) {
         real_files[mount.target] = fs::proximate(mount.source, answers_.folder);
-        if (!fs::is_directory(mount.source, ignored)) continue;
       } else if (mount.kind == Mount::Kind::bind || mount.begins_empty) {
         files[fs::path(mount.target) / ""] = {};
       }

@@ -1,5 +1,7 @@
 #include "sim/extensions/programs/host/incarnation.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <map>
 
@@ -86,12 +88,15 @@ MachineSetup with_volumes(MachineSetup setup, const Launch& launch) {
       setup.volumes.push_back(guest_path(each.key));
   }
   for (std::string& volume : setup.volumes) {
+    const bool is_file =
+        !volume.ends_with('/') && std::ranges::contains(setup.files, volume, &InstalledFile::path);
     if (image != nullptr) volume = resolved_in(image->tree(), place_on_node(launch, volume));
     if (volume.ends_with('/')) volume.pop_back();
     const ImageFile* file = image != nullptr ? image->find(volume) : nullptr;
-    if (volume.empty() || visible(volume) != volume || (file != nullptr && !S_ISDIR(file->mode)))
+    if (volume.empty() || visible(volume) != volume ||
+        (file != nullptr && S_ISDIR(file->mode) == is_file))
       throw ProgramError{cannot_start, ": no volume can lie at " + excerpt(volume + '/')};
-    setup.files.insert(setup.files.begin(), {volume + '/', ""});
+    if (!is_file) setup.files.insert(setup.files.begin(), {volume + '/', ""});
   }
   return setup;
 }

@@ -67,7 +67,7 @@ struct MachineSetup {
   // The values of Launch::variables in their order, with the placeholders filled in.
   std::vector<std::string> variable_values = {};
   bool runs_commands = false;  // The node has a probe, or commands of a template; see runner.c.
-  // Each of these folders is a file system of its own, so no rename leads into it or out of it.
+  // Each of these paths is a file system of its own, so no rename leads into it or out of it.
   std::vector<std::string> volumes = {};
   std::vector<std::string> tmpfs_folders = {"/dev/shm", "/run"};
   BALLAST_DESCRIBE(MachineSetup, host_name, command, addresses, files, file_system, real_files,

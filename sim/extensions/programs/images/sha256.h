@@ -1,4 +1,5 @@
-// SHA-256 of FIPS 180-4, by which an image names its parts.
+// SHA-256 of FIPS 180-4, by which an image names its parts. A plain folder needs it too, also in a
+// build that has none of the optional libraries.
 #pragma once
 
 #include <array>

@@ -265,9 +265,11 @@ struct ServerSpec {
           "For a server: files and folders of this machine of which each node gets a copy, at the "
           "same path or, with {\"/opt/app\": \"build\"}, at another. Otherwise it sees only "
           "software, and the files that its command names."),
-      field("volumes", &ServerSpec::volumes,
-            "For a server: folders that are file systems of their own, beside those that its image "
-            "declares. Each begins with what the image has there."),
+      field(
+          "volumes", &ServerSpec::volumes,
+          "For a server: folders that are file systems of their own, beside those that its image "
+          "declares. Each begins with what the image has there. A file of the scenario may be one "
+          "too; it then cannot be renamed, removed or replaced."),
       field("hosts", &ServerSpec::hosts,
             "For a server: further names and addresses, each with the node or the group that has "
             "it: {\"db1\": \"n1\", \"127.0.0.1:8001\": \"n2\"}. All nodes know them."),

@@ -66,13 +66,16 @@ def test_what_a_scenario_lacks_is_refused_until_it_is_accepted(keys, name):
     assert imported("--accept", name)["nodes"]["a"]["image"] == "images.tar#app:1"
 
 
-def test_each_mounted_folder_is_a_volume_and_none_hides_one_of_the_image():
+def test_each_mount_is_a_volume_and_none_hides_one_of_the_image():
     save("images.tar", {"app:1": ([TEMPLATE], DEFAULTS | {"Volumes": {"/app/data": {}}})})
     os.mkdir("src")
-    write({"a": {"image": "app:1", "volumes": ["./src:/app", "/kept", "v:/bare:nocopy"]}})
+    pathlib.Path("conf").touch()
+    write({"a": {"image": "app:1",
+                 "volumes": ["./src:/app", "/kept", "v:/bare:nocopy", "./conf:/conf"]}})
     assert [error["suggestion"] for error in imported(code=2)["errors"]] == ["/app/data"]
     group = imported("--accept", "/app/data")["nodes"]["a"]
-    assert (group["volumes"], group["files"]) == (["/app", "/kept", "/bare"], {"/bare/": []})
+    assert (group["volumes"], group["files"]) == (
+        ["/app", "/kept", "/bare", "/conf"], {"/bare/": []})
 
 
 def test_a_file_of_variables_sees_the_earlier_ones():

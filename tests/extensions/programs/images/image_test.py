@@ -110,6 +110,42 @@ def test_a_volume_is_a_file_system_that_begins_with_the_images_folder():
     assert log() == "renamed renamed copied 70 5000 one old.new apart busy".split()
 
 
+def test_a_mounted_file_can_be_written_but_keeps_its_name():
+    image({"etc/conf": "0\n"})
+    group = script("""exec 2>/dev/null; echo 2 >/etc/new
+        mv /etc/new /etc/conf || mv /etc/conf /etc/old || rm /etc/conf || echo busy
+        echo 3 >>/etc/conf; cat /etc/conf""", volumes=["/etc/conf"])
+    group["files"]["/etc/conf"] = ["1"]
+    play({"app": group})
+    assert log() == ["busy", "1", "3"]
+
+
+def test_each_volume_is_a_device_of_its_own():
+    image({"data/f": ""})
+    play({"app": script("stat -c %d / /data /fresh /data/f - </data/f",
+                        volumes=["/data", "/fresh"])})
+    root, data, fresh, *of_file = log()
+    assert len({root, data, fresh}) == 3 and of_file == [data, data]
+
+
+def test_a_process_keeps_its_folder_whatever_becomes_of_the_name():
+    steps = """exec 2>/dev/null; mkdir -p a/in; echo 1 >a/in/f
+        (cd a/in; sleep 0.2; cat f; cat ../in/f; rm f; sleep 0.4; touch g || echo gone) &
+        sleep 0.1; mv a b; mkdir -p a/in; echo 2 >a/in/f
+        sleep 0.3; rmdir b/in; mkdir b/in; wait; ls b/in
+        cd a; mv ../a ../c; cat in/f"""
+    os.mkdir("real")
+    real = subprocess.check_output(["sh", "-c", steps], cwd="real", text=True)
+    image()
+    play({"app": script(steps)})
+    assert log() == real.splitlines() == ["1", "1", "gone", "2"]
+
+
+def test_the_rename_of_a_folder_around_a_volume_is_not_simulated():
+    image()
+    play({"app": script("sleep 1; mv /a /b", volumes=["/a/v"])}, code=2)
+
+
 @pytest.mark.parametrize("seed", range(6))
 def test_a_renamed_folder_of_a_volume_is_whole_after_a_power_loss(seed):
     image({"data/old/kept": "1\n", "data/old/sub/gone": "", "data/old/sub/grown": "2\n",

@@ -49,11 +49,11 @@ long adopt(long descriptor, const Kind* kind) {
   if (kind->release != NULL) known->holders = new_holder_count();
   hold((int)descriptor);
   known->kind = kind;
-  known->number = 0;
+  known->number = known->mount = 0;
   known->inode = known->image_file = 0;
   known->timeouts[0] = known->timeouts[1] = 0;
   known->syncs = known->is_nested = false;
-  known->path[0] = known->listed[0] = 0;
+  known->listed[0] = 0;
   return descriptor;
 }
 

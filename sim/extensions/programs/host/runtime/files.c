@@ -225,6 +225,7 @@ static long open_own(Path* path, int flags, int mode) {
   if (is_new && own_type(path) != 0) note_new(path, mode);
   if (file < 0) return file;
   descriptors[file].inode = own_inode(path);
+  descriptors[file].mount = mount_of(path);
   if (!is_new && (flags & O_ACCMODE) != O_WRONLY) note_use(path, descriptors[file].inode);
   descriptors[file].syncs = (flags & O_DSYNC) != 0;
   notify_of_file((int)file, IN_OPEN);
@@ -281,7 +282,9 @@ long do_openat(int directory_descriptor, const char* name, int flags, int mode) 
   const long adopted = S_ISDIR(status.st_mode)
                            ? adopt_directory(file, &path)
                            : adopt(file, path.is_in_project ? &project_file : &shared_file);
-  if (adopted >= 0) descriptors[adopted].image_file = path.image_file;
+  if (adopted < 0) return adopted;
+  descriptors[adopted].image_file = path.image_file;
+  descriptors[adopted].mount = mount_of(&path);
   return adopted;
 }
 
@@ -343,7 +346,8 @@ static long long ask_for_sync(long long inode, const char* folder) {
 }
 
 long long begin_sync_on_disk(int descriptor) {
-  return ask_for_sync(inode_of(descriptor), descriptors[descriptor].path);
+  const char* const folder = path_of_directory(descriptor);
+  return ask_for_sync(inode_of(descriptor), folder != NULL ? folder : "");
 }
 
 long outcome_of_sync(long long ticket) {

@@ -3,7 +3,7 @@
 // apply.
 #pragma once
 
-#include "sim/extensions/programs/host/runtime/host.h"
+#include "sim/extensions/programs/host/runtime/files.h"
 
 // The types of the arguments.
 #include <linux/aio_abi.h>

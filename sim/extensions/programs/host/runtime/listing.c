@@ -130,28 +130,3 @@ long do_getdents64(int descriptor, char* out, unsigned room) {
   }
   return size;
 }
-
-// --- The kind ------------------------------------------------------------------------------------
-
-// A folder can only be rewound.
-static long seek_in_directory(int descriptor, long offset, int whence) {
-  if (whence == SEEK_SET && offset == 0) descriptors[descriptor].listed[0] = 0;
-  return 0;
-}
-
-static const Kind directory = {
-    .seek = seek_in_directory,
-    .begin_sync = begin_sync_on_disk,
-    .is_file = true,
-};
-
-long adopt_directory(long descriptor, const Path* path) {
-  if (adopt(descriptor, &directory) < 0) return -EMFILE;
-  descriptors[descriptor].inode = own_inode(path);
-  memcpy(descriptors[descriptor].path, path->guest.chars, path->guest.size + 1);
-  return descriptor;
-}
-
-const char* path_of_directory(int descriptor) {
-  return kind_of(descriptor) == &directory ? descriptors[descriptor].path : NULL;
-}

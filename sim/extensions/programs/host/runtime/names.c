@@ -6,30 +6,42 @@ static void note_name(const char* added, const char* removed) {
   ask_about((struct ControlQuestion){.what = control_named}, added, removed);
 }
 
-// These paths follow each other, each with its zero byte.
-static Text mount_points;
+// The first mount is the root, whose path is the empty text.
+static const char* mount_points[256] = {""};
+static int mount_count = 1;
 
 void start_mounts(const char* lines) {
-  append(&mount_points, lines);
-  if (mount_points.is_cut) refuse("the paths of its volumes are too long", "");
-  for (size_t i = 0; i < mount_points.size; ++i) {
-    if (mount_points.chars[i] == '\n') mount_points.chars[i] = 0;
+  static char paths[1 << 16];
+  if (length_of(lines) >= sizeof paths) refuse("the paths of its volumes are too long", "");
+  for (size_t i = 0; lines[i] != 0; ++i) {
+    if (lines[i] == '\n') continue;
+    paths[i] = lines[i];
+    if (i > 0 && paths[i - 1] != 0) continue;
+    if (mount_count == COUNT(mount_points)) refuse("it has too many volumes", "");
+    mount_points[mount_count++] = paths + i;
   }
 }
 
-// Returns the innermost mount point around a path, which for the root is the empty text.
-static const char* mount_of(const Path* path) {
-  const char* found = "";
-  for (const char* each = mount_points.chars; *each != 0; each += length_of(each) + 1) {
-    if (lies_in(path->guest.chars, each) && length_of(each) > length_of(found)) found = each;
+int mount_of(const Path* path) {
+  int found = 0;
+  for (int i = 1; i < mount_count; ++i) {
+    if (lies_in(path->guest.chars, mount_points[i]) &&
+        lies_in(mount_points[i], mount_points[found]))
+      found = i;
   }
   return found;
 }
 
-bool lies_on_mount(const Path* path) { return mount_of(path)[0] != 0; }
-
 static bool is_mount_point(const Path* path) {
-  return compare(path->guest.chars, mount_of(path)) == 0;
+  return compare(path->guest.chars, mount_points[mount_of(path)]) == 0;
+}
+
+// Linux would move the volume along, and a container's next start would put it back.
+static void refuse_to_move_mounts(const Path* folder) {
+  for (int i = 1; i < mount_count; ++i) {
+    if (lies_in(mount_points[i], folder->guest.chars))
+      refuse("it renames a folder around the volume ", mount_points[i]);
+  }
 }
 
 // Finds a file whose name the node may change.
@@ -58,8 +70,10 @@ long do_mkdirat(int directory_descriptor, const char* name, int mode) {
 long do_unlinkat(int directory_descriptor, const char* name, int flags) {
   Path path;
   long error = resolve_own(directory_descriptor, name, &path);
-  if (error == 0 && (flags & AT_REMOVEDIR) && is_mount_point(&path)) error = -EBUSY;
-  if (error == 0 && path.image_file != 0) error = check_removal(&path, flags & AT_REMOVEDIR);
+  const bool as_folder = flags & AT_REMOVEDIR;
+  if (error == 0 && is_mount_point(&path) && as_folder == (own_type(&path) != S_IFREG))
+    error = -EBUSY;
+  if (error == 0 && path.image_file != 0) error = check_removal(&path, as_folder);
   if (error == 0 && path.image_file != 0) error = prepare_own(&path);
   if (error != 0) return error;
   const struct stat removed = status_for_watches(&path);
@@ -67,6 +81,7 @@ long do_unlinkat(int directory_descriptor, const char* name, int flags) {
   if (error != 0) return error;
   note_name("", path.guest.chars);
   forget_image_file(&path);
+  if (as_folder) follow_removal(&path);
   notify_of_removal(&path, &removed);
   return 0;
 }
@@ -79,7 +94,7 @@ static long check_replacement(const Path* old, const Path* new, bool may_replace
 
 // As in Docker's overlay, a folder of the image cannot be renamed, except within a volume.
 static long take_over_folder(Path* path) {
-  const long error = lies_on_mount(path) ? prepare_own(path) : -EXDEV;
+  const long error = mount_of(path) != 0 ? prepare_own(path) : -EXDEV;
   if (error != 0) return error;
   ask_about((struct ControlQuestion){.what = control_take_folder}, path->guest.chars, "");
   memset(shared.looks, 0, sizeof shared.looks);
@@ -92,8 +107,9 @@ static long name_anew(long call, int from_directory, const char* from, int to_di
   Path old, new;
   long error = resolve_own(from_directory, from, &old);
   if (error == 0) error = resolve_name(to_directory, to, &new);
-  if (error == 0 && (is_mount_point(&old) || is_mount_point(&new))) error = -EBUSY;
-  if (error == 0 && compare(mount_of(&old), mount_of(&new)) != 0) error = -EXDEV;
+  if (error == 0 && call != SYS_linkat && (is_mount_point(&old) || is_mount_point(&new)))
+    error = flags != 0 && is_mount_point(&new) ? -EEXIST : -EBUSY;
+  if (error == 0 && mount_of(&old) != mount_of(&new)) error = -EXDEV;
   if (error == 0 && old.image_file != 0) {
     error = shared_type(&old) == S_IFDIR ? take_over_folder(&old) : take_over(&old);
     if (error == 0) error = resolve_name(to_directory, to, &new);  // It may be the same file.
@@ -108,6 +124,11 @@ static long name_anew(long call, int from_directory, const char* from, int to_di
   if (error != 0) return error;
   note_name(new.guest.chars, call == SYS_linkat ? "" : old.guest.chars);
   forget_image_file(&new);
+  if (own_type(&new) == S_IFDIR && compare(old.guest.chars, new.guest.chars) != 0) {
+    refuse_to_move_mounts(&old);
+    follow_removal(&new);
+    follow_rename(&old, &new);
+  }
   call == SYS_linkat ? notify_of_path(&new, IN_CREATE) : notify_of_rename(&old, &new, &replaced);
   return 0;
 }

@@ -6,7 +6,7 @@
 // host follows them itself, as it does with the node's own. The kernel never gets a path with one.
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
-Text guest_program, guest_directory;
+Text guest_program;
 bool has_image;
 static Text private_folder, image_folder;
 static bool has_private_folder;  // it is made for the first private file
@@ -15,7 +15,7 @@ void start_paths(const char* folder, const char* image, const char* working_fold
   append(&private_folder, folder);
   append(&image_folder, image);
   has_image = image_folder.size > 0;
-  append(&guest_directory, has_image ? working_folder : BALLAST_GUEST_DIRECTORY);
+  start_folders(has_image ? working_folder : BALLAST_GUEST_DIRECTORY);
   has_private_folder = KERNEL(access, folder, F_OK) == 0;
 }
 
@@ -150,9 +150,7 @@ static long normalize(int directory_descriptor, const char* name, bool follows_l
   Text* const path = &walk->path->guest;
   clear(path);
   if (name[0] != '/') {
-    const char* const start = directory_descriptor == AT_FDCWD
-                                  ? guest_directory.chars
-                                  : path_of_directory(directory_descriptor);
+    const char* const start = path_of_directory(directory_descriptor);
     if (start == NULL) return -ENOTDIR;
     if (compare(start, "/") != 0) append(path, start);
   }
@@ -248,7 +246,7 @@ long resolve_with(int flags, int directory_descriptor, const char* name, Path* p
   if (path->is_in_image) path->image_file = seen;
   // A file of a volume must stay the same for all who hold it, so the guest sees only its copy.
   const bool needs_copy =
-      path->image_file != 0 && lies_on_mount(path) && shared_type(path) == S_IFREG;
+      path->image_file != 0 && mount_of(path) != 0 && shared_type(path) == S_IFREG;
   return needs_copy ? take_over(path) : 0;
 }
 
@@ -375,22 +373,3 @@ void set_program(const Path* path) {
   append(&guest_program, BALLAST_GUEST_DIRECTORY);
   append(&guest_program, target.chars + project.size);
 }
-
-long do_getcwd(char* path, size_t room) {
-  if (room <= guest_directory.size) return -ERANGE;
-  memcpy(path, guest_directory.chars, guest_directory.size + 1);
-  return guest_directory.size + 1;
-}
-
-static long change_directory(int directory_descriptor, const char* name) {
-  Path path;
-  const long error = resolve(directory_descriptor, name, &path);
-  if (error != 0) return error;
-  const int type = type_of(visible_file(&path), 0);
-  if (type != S_IFDIR) return type == 0 ? -ENOENT : -ENOTDIR;
-  guest_directory = path.guest;
-  return 0;
-}
-
-long do_chdir(const char* name) { return change_directory(AT_FDCWD, name); }
-long do_fchdir(int descriptor) { return change_directory(descriptor, "."); }

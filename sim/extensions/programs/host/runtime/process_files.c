@@ -14,7 +14,7 @@ typedef struct {
   char name[sizeof threads->name];
   const char* state;  // This is the text of the file `status`, which begins with a letter for it.
   int thread_count;
-  char program[max_path], directory[max_path];
+  char program[max_path];
   size_t size_of_arguments, size_of_environment;
   char texts[room_for_texts];  // The environment follows the arguments.
 } Snapshot;
@@ -62,7 +62,6 @@ static Snapshot* take_snapshot(int slot, const Thread* main) {
   copy_text(snapshot->name, sizeof snapshot->name, is_renamed ? main->name : program_name);
   snapshot->state = state_of(main);
   copy_text(snapshot->program, max_path, guest_program.chars);
-  copy_text(snapshot->directory, max_path, guest_directory.chars);
   snapshot->size_of_arguments = guest_arguments.iov_len;
   snapshot->size_of_environment = guest_environment.iov_len;
   memcpy(snapshot->texts, guest_arguments.iov_base,
@@ -143,14 +142,10 @@ long read_process_link(const char* path, Text* target, const char** rest) {
   if (id == init_id) return -EACCES;  // It belongs to root.
   const ProcessEntry entry = entry_of_process(id);
   if (entry.is_zombie) return -ENOENT;
-  const Snapshot* const snapshot = &snapshots.in_slot[entry.slot];
-  const bool wants_program = lies_in(link, "/exe");
+  const char* const program =
+      id == guest_pid ? guest_program.chars : snapshots.in_slot[entry.slot].program;
   clear(target);
-  if (id == guest_pid) {
-    append(target, wants_program ? guest_program.chars : guest_directory.chars);
-  } else {
-    append(target, wants_program ? snapshot->program : snapshot->directory);
-  }
+  append(target, lies_in(link, "/exe") ? program : working_folder_in(entry.slot));
   *rest = link + length_of("/exe");
   return 0;
 }

@@ -272,6 +272,7 @@ long fork_guest(long flags, long stack, int* child_id) {
                      .started_at = now,
                      .deadline = now};
   publish_child((int)(child - first));
+  hand_down_working_folder((int)(child - first));
   for (int each = 0; each < descriptor_count; ++each) hold(each);
   inherit_segments();
   flush_output();
@@ -281,6 +282,7 @@ long fork_guest(long flags, long stack, int* child_id) {
   if (process > 0) return flags & CLONE_VFORK ? wait_until(on_vfork, never, child->id) : child->id;
 
   self = child;
+  take_working_folder((int)(self - first));
   for (Thread* each = threads; each < threads + thread_count; ++each) {
     if (each != current) *each = (Thread){.vectors = each->vectors};
   }

@@ -7,7 +7,7 @@
 // For the same reason, a node sees no __pycache__ of the project. So that not every process must
 // compile all modules, a node keeps their bytecode in its memory, under a hash of the source. That
 // concerns only the project's files and the node's own, which have the device 1; see attributes.c.
-#include "sim/extensions/programs/host/runtime/host.h"
+#include "sim/extensions/programs/host/runtime/files.h"
 
 static const char source[] =
     "import posix, sys\n"

@@ -1,5 +1,5 @@
 // Picks the thread that goes on, and lets virtual time pass when none can.
-#include "sim/extensions/programs/host/runtime/host.h"
+#include "sim/extensions/programs/host/runtime/files.h"
 
 Thread threads[max_threads];
 int thread_count;
