@@ -483,7 +483,8 @@ Hello read_hello(std::string_view line) {
 
 Value apply_answer(std::string_view line, const AnsweringNode& node) {
   if (line == "{}") return {};
-  Value answer = parse_answer(line);
+  // Ballast itself writes the answers of a hosted program.
+  Value answer = node.is_hosted ? parsed_own(line, Bodies::as_text) : parse_answer(line);
   Problems problems;
   Reader r(problems, "the answer");
   ObjectReader object(answer, r);

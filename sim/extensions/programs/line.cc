@@ -2,6 +2,7 @@
 
 #include <array>
 #include <charconv>
+#include <cstring>
 #include <optional>
 
 #include "sim/base/json_parser.h"
@@ -12,6 +13,17 @@ namespace ballast::external {
 namespace {
 
 constexpr std::size_t max_zeros = 65'536;  // a program can forge a record
+
+using Kind = Value::Kind;
+
+// `depth` is 1 for a member of the line itself.
+bool stays_text(const Value& v, const Value& parent, std::size_t depth, Bodies bodies) {
+  if (bodies == Bodies::as_text)
+    return (depth == 1 && v.key == "state") || (depth == 3 && v.key == "body");
+  if (v.kind < Kind::array) return false;
+  return bodies == Bodies::shallow ? depth == 2 && parent.key == "body"
+                                   : bodies == Bodies::members && depth == 1;
+}
 
 class LineParser final : public JsonHandler {
  public:
@@ -83,21 +95,13 @@ class LineParser final : public JsonHandler {
   std::string error;
 
  private:
-  using Kind = Value::Kind;
-
-  bool stays_text(const Value& v) const {
-    if (bodies_ == Bodies::shallow)
-      return depth_ == 2 && v.kind >= Kind::array && open_[1]->key == "body";
-    return bodies_ == Bodies::as_text &&
-           ((depth_ == 1 && v.key == "state") || (depth_ == 3 && v.key == "body"));
-  }
   // Adds a value to the tree. Returns null if the value goes to `text_` instead.
   Value* begin(Kind kind) {
     if (text_) return nullptr;
     Value& v = depth_ == 0 ? root_ : open_[depth_ - 1]->children.emplace_back();
     v.kind = kind;
     if (depth_ > 0 && open_[depth_ - 1]->is(Kind::object)) v.key = key_;
-    if (!stays_text(v)) return &v;
+    if (depth_ == 0 || !stays_text(v, *open_[depth_ - 1], depth_, bodies_)) return &v;
     text_.emplace(v.text);
     text_depth_ = depth_;
     return nullptr;
@@ -132,7 +136,66 @@ class LineParser final : public JsonHandler {
   std::size_t text_depth_ = 0;
 };
 
+// These functions REQUIRE valid and compact JSON, and move `at` behind what they take.
+std::string_view take_value(const char*& at) {
+  const char* const start = at;
+  int depth = 0;
+  do {
+    if (*at == '"') {
+      for (++at; *(at += std::strcspn(at, "\"\\")) == '\\';) at += 2;
+      ++at;
+    } else if (std::string_view("[]{}").contains(*at)) {
+      depth += *at == '[' || *at == '{' ? 1 : -1;
+      ++at;
+    } else {
+      at += std::strcspn(at, depth > 0 ? "[]{}\"" : ",]}");
+    }
+  } while (depth > 0);
+  return {start, at};
+}
+
+std::string take_string(const char*& at) {
+  const std::string_view json = take_value(at);
+  return json.contains('\\') ? parsed(json).text : std::string(json.substr(1, json.size() - 2));
+}
+
+Kind kind_that_begins_with(char first) {
+  if (first == '{' || first == '[') return first == '{' ? Kind::object : Kind::array;
+  if (first == 't' || first == 'f') return Kind::boolean;
+  return first == '"' ? Kind::string : first == 'n' ? Kind::null : Kind::number;
+}
+
+void take_children(const char*& at, Value& parent, std::size_t depth, Bodies bodies) {
+  const bool has_keys = parent.is(Kind::object);
+  for (++at; *at != ']' && *at != '}'; at += *at == ',') {
+    Value& v = parent.children.emplace_back();
+    if (has_keys) {
+      v.key = take_string(at);
+      ++at;
+    }
+    v.kind = kind_that_begins_with(*at);
+    if (v.is(Kind::number) || stays_text(v, parent, depth, bodies)) {
+      v.text = take_value(at);
+    } else if (v.is(Kind::string)) {
+      v.text = take_string(at);
+    } else if (v.kind >= Kind::array) {
+      take_children(at, v, depth + 1, bodies);
+    } else {
+      v.truth = take_value(at) == "true";
+    }
+    if (v.is(Kind::null) && has_keys && bodies == Bodies::as_text) parent.children.pop_back();
+  }
+  ++at;
+}
+
 }  // namespace
+
+Value parsed_own(std::string_view json, Bodies bodies) {
+  Value object{.kind = Kind::object};
+  const char* at = json.data();
+  take_children(at, object, 1, bodies);
+  return object;
+}
 
 std::string parse_line(std::string_view line, Value& out, Bodies bodies) {
   out = {};

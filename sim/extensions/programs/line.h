@@ -13,14 +13,17 @@ namespace ballast::external {
 // With `as_text`, an answer's "state" and the "body" of its effects have their kind but no
 // children, and their `text` is compact JSON. Ballast passes these values on, and needs no tree.
 // Other members that are null are left out. With `shallow`, the lists and objects within the line's
-// own member "body" are such texts.
-enum class Bodies : std::uint8_t { parsed, as_text, shallow };
+// own member "body" are such texts, and with `members` those within the line itself.
+enum class Bodies : std::uint8_t { parsed, as_text, shallow, members };
 
 // Parses strict JSON, without positions. Returns why the line is no JSON; empty if it is.
 std::string parse_line(std::string_view line, Value& out, Bodies bodies = Bodies::parsed);
 
 // REQUIRES valid JSON.
 Value parsed(std::string_view json, Bodies bodies = Bodies::parsed);
+// Gives the same for an object that Ballast has written in the compact style. It checks nothing,
+// and skips what stays text, so a long body is not parsed again at each step of its way.
+Value parsed_own(std::string_view json, Bodies bodies);
 // A missing member is null.
 const Value& get(const Value& object, std::string_view key);
 // Removes a member, and returns it.

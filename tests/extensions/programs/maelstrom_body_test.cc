@@ -1,6 +1,7 @@
 // A body whose lists stay text equals the parsed one.
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <array>
 
 #include "sim/base/random.h"
@@ -33,6 +34,24 @@ TEST_CASE("a body of Maelstrom passes through an item unchanged") {
     CHECK(to_json(body) == json);
     CHECK(body.children.size() == parsed(json).children.size());
     CHECK(canonical(opened(body)) == canonical(parsed(json)));
+  }
+}
+
+bool is_same_tree(const Value& a, const Value& b) {
+  return a.kind == b.kind && a.truth == b.truth && a.key == b.key && a.text == b.text &&
+         std::ranges::equal(a.children, b.children, is_same_tree);
+}
+
+TEST_CASE("Ballast's own lines give the tree that the strict parser gives") {
+  Stream random(2, Purpose::choice, 0);
+  for (int trial = 0; trial < 500; ++trial) {
+    const auto drawn = [&] { return drawn_json(random, 3, random.below(4) != 0); };
+    std::string json = R"({"state":)" + drawn();
+    json += R"(,"effects":[{"to":null,"body":)" + drawn();
+    json += R"(}],"body":)" + drawn() + "}";
+    CAPTURE(json);
+    for (const Bodies each : {Bodies::parsed, Bodies::as_text, Bodies::shallow, Bodies::members})
+      CHECK(is_same_tree(external::parsed_own(json, each), external::parsed(json, each)));
   }
 }
 

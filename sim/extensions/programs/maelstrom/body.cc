@@ -9,19 +9,6 @@ namespace {
 // The item type of a body whose own type is missing, or is no name that a trace can show.
 constexpr std::string_view untyped = "untyped message";
 
-// Removes a key or a value from the members of an object, with the character after it. REQUIRES
-// valid and compact JSON, in which this is much faster than a parser.
-std::string_view take_value(std::string_view& members) {
-  std::size_t end = 0;
-  for (int depth = 0; depth > 0 || !std::string_view(":,}").contains(members[end]); ++end) {
-    const char c = members[end];
-    depth += (c == '[' || c == '{') - (c == ']' || c == '}');
-    if (c != '"') continue;
-    while (members[++end] != '"') end += members[end] == '\\';
-  }
-  return std::exchange(members, members.substr(end + 1)).substr(0, end);
-}
-
 }  // namespace
 
 std::string canonical(const Value& v) {
@@ -50,17 +37,11 @@ external::Item item_of(Value body) {
 }
 
 Value body_of(const external::Item& item) {
-  Value body{.kind = Value::Kind::object};
-  if (item.type != untyped) put(body, "type", to_json(std::string(item.type)));
-  for (std::string_view rest = std::string_view(item.body).substr(1); rest.size() > 1;) {
-    std::string key = parsed(take_value(rest)).text;
-    const std::string_view json = take_value(rest);
-    const bool is_list = json.starts_with('[');
-    body.children.push_back(
-        is_list || json.starts_with('{')
-            ? Value{is_list ? Value::Kind::array : Value::Kind::object, false, std::string(json)}
-            : parsed(json));
-    body.children.back().key = std::move(key);
+  Value body = external::parsed_own(item.body, Bodies::members);
+  if (item.type != untyped) {
+    body.children.insert(
+        body.children.begin(),
+        {.kind = Value::Kind::string, .text = std::string(item.type), .key = "type"});
   }
   return body;
 }

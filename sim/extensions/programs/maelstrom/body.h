@@ -23,7 +23,7 @@ std::string canonical(const Value& v);
 
 // An item's type is the member "type" of the body.
 external::Item item_of(Value body);
-// The lists and objects in the body stay text, as with Bodies::shallow.
+// The lists and objects in the body stay text.
 Value body_of(const external::Item& item);
 // Parses those too.
 inline Value opened(const Value& body) { return parsed(to_json(body)); }

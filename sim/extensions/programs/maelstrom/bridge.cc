@@ -253,7 +253,7 @@ class Bridge final : public external::Channel {
       : launch_(launch), options_(parse_options(launch.options)) {}
 
   std::string_view ask(std::string_view line) override try {
-    const Value event = parsed(line, Bodies::shallow);
+    const Value event = external::parsed_own(line, Bodies::shallow);
     const std::string& kind = get(event, "event").text;
     answer_.clear();
     JsonWriter w(answer_);
