@@ -36,8 +36,7 @@ ProgramRemarks program_remarks(const RunView& run) {
     for (const auto& [words, is_used] : report.is_used) {
       if (!is_used) remarks.unused.push_back(words + " of " + path);
     }
-    if (remarks.unfinished_sdk_line.empty())
-      remarks.unfinished_sdk_line = report.unfinished_sdk_line;
+    if (remarks.unfinished_line.empty()) remarks.unfinished_line = report.unfinished_line;
     files.merge(report.read_files);
     files.merge(report.executed);
     remarks.tallies.add(report.tallies);
@@ -84,13 +83,13 @@ Report ProgramLogReader::report(const ProgramRemarks& remarks) const {
     report.notes.insert(report.notes.begin(),
                         {"frequent_client_error", "the most common error: " + top->first});
   }
-  if (!remarks.unfinished_sdk_line.empty()) {
+  if (!remarks.unfinished_line.empty()) {
     report.claims.push_back(
         {ClaimKind::check, std::string(assertion_property), ClaimState::undecided,
-         Note("unfinished_sdk_line",
-              "a program has never ended a line of its SDK's output, which may hold a failed "
-              "assertion: " +
-                  remarks.unfinished_sdk_line)});
+         Note("unfinished_line",
+              "a program has never ended a line, which may hold a failed assertion or be one that "
+              "never_logs forbids: " +
+                  remarks.unfinished_line)});
   }
   if (remarks.tallies.assertions.empty()) return report;
   CheckTally& tally = report.checks.emplace_back(CheckTally{std::string(assertion_property)});

@@ -122,7 +122,7 @@ struct ProgramRemarks {
   std::vector<std::string> unused;
   ProgramTallies tallies;
   std::vector<FileLoss> file_losses;
-  std::string unfinished_sdk_line;  // See ProgramReport.
+  std::string unfinished_line;  // See ProgramReport.
   // The absolute paths of the binaries, libraries and other real files that the programs have read.
   std::vector<std::string> files;
 };

@@ -224,8 +224,8 @@ class ProgramNode final : public Process, public ProgramView {
     }
     report.survived_gaps.insert(report_.survived_gaps.begin(), report_.survived_gaps.end());
     report.tallies.add(report_.tallies);
-    for (const std::string& line : {report_.unfinished_sdk_line, unfinished_sdk_line_}) {
-      if (report.unfinished_sdk_line.empty()) report.unfinished_sdk_line = line;
+    for (const std::string& line : {report_.unfinished_line, unfinished_line_}) {
+      if (report.unfinished_line.empty()) report.unfinished_line = line;
     }
     std::ranges::move(file_losses(), std::back_inserter(report.file_losses));
     for (const auto* files : {&conversation_.read_files(), &settings_.program->files()})
@@ -233,7 +233,7 @@ class ProgramNode final : public Process, public ProgramView {
   }
 
   void crash(std::uint64_t durable) override {
-    if (!unfinished_sdk_line_.empty()) report_.unfinished_sdk_line = unfinished_sdk_line_;
+    if (!unfinished_line_.empty()) report_.unfinished_line = unfinished_line_;
     const bool is_rollback = !running_as_ && durable < journal_size();
     if (is_rollback) versions_on_disk_ = started_versions_;
     if (is_rollback && durable == 0) attributes_ = first_attributes_;
@@ -539,9 +539,10 @@ class ProgramNode final : public Process, public ProgramView {
   void finish_step(StepContext& context) {
     std::optional<BrokenRule>& broken = context.effects->broken_rule;
     std::vector<SdkMessage> messages = conversation_.take_sdk_messages();
-    unfinished_sdk_line_.clear();
+    const Channel* channel = conversation_.channel();
+    unfinished_line_ = channel != nullptr ? channel->doubtful_line() : "";
     if (!messages.empty() && messages.back().is_unfinished) {
-      unfinished_sdk_line_ = excerpt(messages.back().text);
+      unfinished_line_ = excerpt(messages.back().text);
       messages.pop_back();
     }
     auto by_sdk = apply_sdk_messages(messages, context, settings_, report_.tallies);
@@ -751,7 +752,7 @@ class ProgramNode final : public Process, public ProgramView {
   SocketBridge sockets_;
   std::vector<LogLine> log_;  // of the last step
   ProgramReport report_;
-  std::string unfinished_sdk_line_;  // This incarnation may still end it.
+  std::string unfinished_line_;  // This incarnation may still end it.
   // Reports depend on the machine's files, so they must not count towards the cost of a run.
   std::uint64_t report_bytes_ = 0;
   std::vector<FileDamage> pending_damage_;  // The next start finds it.

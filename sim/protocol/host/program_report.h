@@ -44,8 +44,8 @@ struct ProgramReport {
   bool keeps_files = false;  // A node has written to a file on its disk.
   // The nodes have asked for these features, which Ballast lacks, and have done without them.
   std::set<std::string> survived_gaps;
-  // A node has begun this line of an SDK's output, and has not ended it. It may hide a failure.
-  std::string unfinished_sdk_line;
+  // A node has begun this line for an SDK or its log, and has not ended it. It may hide a failure.
+  std::string unfinished_line;
   std::vector<FileLoss> file_losses;  // They are in the order of the run.
 };
 

@@ -1,6 +1,7 @@
 #include "sim/extensions/programs/servers/server_channel.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "sim/base/escape.h"
 #include "sim/base/secrets.h"
@@ -66,7 +67,7 @@ class ServerChannel final : public Channel {
   }
 
   std::string_view ask(std::string_view line) override {
-    const Value event = parsed(line);
+    const Value event = parsed_own(line, Bodies::parsed);
     const std::string& kind = get(event, "event").text;
     answer_.clear();
     tells_of_kill_ = false;
@@ -107,6 +108,7 @@ class ServerChannel final : public Channel {
     }
     return messages;
   }
+  std::string_view doubtful_line() const override { return seen_.doubtful_line; }
   bool tells_of_kill() const override { return tells_of_kill_; }
   HostedIncarnation* hosted() override { return incarnation_ ? &*incarnation_ : nullptr; }
   std::string_view log() const override { return {}; }
@@ -269,20 +271,33 @@ class ServerChannel final : public Channel {
   }
 
   // The rest of a line may never come. A match stands whatever follows, if it does so before a
-  // letter and before a blank: a pattern can tell no more about the next character.
+  // letter and before a blank: a pattern can tell no more about the next character. Any other match
+  // is in doubt for as long as its line has not ended.
   void read_unfinished_lines(JsonWriter& log) {
-    for (const auto& [name, regex] : forbidden_before_end_) {
-      for (const std::string_view text : incarnation_->unfinished_lines()) {
-        const std::string line = without_colours(utf8(text));
-        const auto matches_before = [&](char next) {
-          return search_line(regex, line + next, without_tabs(line + next)).has_value();
+    if (spec_.never_logs.members.empty() ||
+        std::ranges::equal(incarnation_->unfinished_lines(), seen_.unfinished_lines))
+      return;
+    seen_.unfinished_lines =
+        std::ranges::to<std::vector<std::string>>(incarnation_->unfinished_lines());
+    seen_.doubtful_line.clear();
+    for (const std::string& text : seen_.unfinished_lines) {
+      std::string line = without_colours(utf8(text));
+      if (line.ends_with('\r')) line.pop_back();
+      if (line.empty()) continue;
+      for (const auto& [name, regex, at] : spec_.never_logs.members) {
+        const auto matches = [&](const Regex& pattern, const std::string& whole) {
+          return search_line(pattern, whole, without_tabs(whole)).has_value();
         };
-        if (line.empty() || !matches_before('x') || !matches_before(' ') ||
-            !seen_.forbidden_beginnings.insert(name).second)
-          continue;
+        const Regex& before_end = forbidden_before_end_.at(name);
+        const bool stands = matches(before_end, line + 'x') && matches(before_end, line + ' ');
+        if (!stands && !matches(regex, line)) continue;
         const std::string kept = kept_part_of(piece_without_secrets(line));
-        forbidden_.try_emplace(name, excerpt(kept));
-        log.begin_array().value(visible(kept)).value(true).end_array();
+        if (!stands) {
+          seen_.doubtful_line = excerpt(kept);
+        } else if (seen_.forbidden_beginnings.insert(name).second) {
+          forbidden_.try_emplace(name, excerpt(kept));
+          log.begin_array().value(visible(kept)).value(true).end_array();
+        }
       }
     }
   }
@@ -389,6 +404,8 @@ class ServerChannel final : public Channel {
     RecentOutput recent_output;
     CopiedEvents events;
     std::set<std::string> forbidden_beginnings;  // These are names of `never_logs`.
+    std::vector<std::string> unfinished_lines;
+    std::string doubtful_line;  // `never_logs` forbids this one of them, if it ends here.
   } seen_;
   std::vector<std::uint32_t> reached_goals_;  // These index ServerSpec::coverage, for one answer.
   // These are names or addresses, from the last list of an answer.

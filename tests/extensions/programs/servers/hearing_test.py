@@ -43,6 +43,13 @@ class Lines(ServerCase):
                                   never_logs=forbidden)), 1)
         self.play(alone(shell("printf 'errors: 1'; sleep 1; echo 0", never_logs=forbidden)), 0)
 
+    def test_a_forbidden_line_that_never_ends_leaves_the_run_undecided(self):
+        forbidden = {"panic": r"\bPANIC\b"}
+        self.play(alone(shell("sleep 1; printf PANIC", never_logs=forbidden)), 2)
+        once = shell("[ -e said ] || printf PANIC; : >said; sync", never_logs=forbidden)
+        self.play(alone(once, faults=[{"at": "500ms", "crash": 1, "for": "100ms"}]), 2)
+        self.play(alone(shell("printf PANIC; sleep 1; printf S", never_logs=forbidden)), 0)
+
     def test_colours_do_not_defeat_a_pattern(self):
         group = shell(r"sleep 1; printf '\033[1;31mERROR\033[0m: lost\n'",
                       never_logs={"loss": "^ERROR: lost$"})
