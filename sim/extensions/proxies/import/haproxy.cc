@@ -221,6 +221,9 @@ class Backend {
       return draft_.ignore(line, "maxconn", "the model limits no long-lived connections");
     if (is_tcp) return draft_.note(line, Fate::harmless, "the scenario has no more clients");
     draft_.take(line, "max_accepted", std::to_string(limit));
+    draft_.note(line, Fate::approximated,
+                "any number of further requests wait; Linux keeps only as many again, and the "
+                "other clients dial anew seconds later");
   }
 
   // Whether a 503 without a body meets this term of `http-check expect`.
