@@ -1,13 +1,12 @@
 // Reads a cluster of Envoy's API v2 or v3: alone, in a bootstrap or in a config dump.
+#include "sim/extensions/proxies/import/envoy.h"
+
 #include <algorithm>
-#include <ranges>
-#include <utility>
 
 #include "sim/base/parse.h"
 #include "sim/base/text.h"
-#include "sim/extensions/proxies/import/draft.h"
 
-namespace ballast::importing {
+namespace ballast::importing::envoy {
 namespace {
 
 enum class Type : std::uint8_t { time, number, percent };
@@ -66,121 +65,6 @@ constexpr std::array differences{
     Difference{"circuit_breakers.thresholds.max_pending_requests",
                "a request does not count while it waits for a handshake"}};
 
-// These keys only label the object that has them, and set nothing.
-constexpr std::string_view label_keys =
-    "@type name cluster_name stat_prefix version_info last_updated";
-
-// Protobuf's JSON may spell lb_policy as lbPolicy, and may write null for an absent field. A
-// duration may be {seconds: 1, nanos: 500}.
-void normalise(Value& value) {
-  std::string key;
-  for (const char c : value.key)
-    key += c >= 'A' && c <= 'Z' ? "_" + lower({&c, 1}) : std::string{c};
-  value.key = key;
-  std::erase_if(value.children, [](const Value& child) { return child.is(Value::Kind::null); });
-  for (Value& child : value.children) normalise(child);
-  const auto is_time = [](const Value& child) { return is_among(child.key, "seconds nanos"); };
-  if (value.children.empty() || !std::ranges::all_of(value.children, is_time)) return;
-  std::string seconds = "0", nanos;
-  for (const Value& part : std::exchange(value.children, {}))
-    (part.key == "nanos" ? nanos : seconds) = part.text;
-  value.kind = Value::Kind::string;
-  value.text =
-      seconds +
-      (nanos.empty() ? ""
-                     : "." + std::string(9 - std::min<std::size_t>(nanos.size(), 9), '0') + nanos) +
-      "s";
-}
-
-// Follows keys between dots. Returns a null value if one is missing.
-const Value& at(const Value& from, std::string_view path) {
-  static const Value missing;
-  const Value* value = &from;
-  for (const std::string& key : split(path, ".")) {
-    if ((value = value->find(key)) == nullptr) return missing;
-  }
-  return *value;
-}
-
-bool has(const Value& from, std::string_view path) { return !at(from, path).is(Value::Kind::null); }
-
-// The reader of YAML gives every scalar as text.
-bool is_true(const Value& value) { return value.truth || lower(value.text) == "true"; }
-
-// In YAML an element of a list begins where its first key does, so a position is not enough.
-ItemId id_of(const Value& value) {
-  return {value.key.empty() ? value.at : value.key_at, value.key};
-}
-
-// Works like at(), and marks the keys of the path as read. The keys below them stay unread.
-const Value& read_key(const Value& from, std::string_view path, Draft& draft) {
-  const Value* value = &from;
-  for (const std::string& key : split(path, ".")) {
-    value = &at(*value, key);
-    draft.inventory.mark_read(id_of(*value));
-  }
-  return *value;
-}
-
-// Lists a key that is known to have no effect, such as one that another overrides.
-void list_as_harmless(const Value& value, Draft& draft) {
-  if (!value.is(Value::Kind::null))
-    draft.inventory.list(id_of(value), value.key, {Fate::harmless, {}, "has no effect here"});
-}
-
-bool encloses(const Value& outer, const Value* inner) {
-  return &outer == inner || std::ranges::any_of(outer.children, [&](const Value& each) {
-    return encloses(each, inner);
-  });
-}
-
-Directive directive_of(const Value& value, const std::string& name) {
-  const Position place = value.key.empty() ? value.at : value.key_at;
-  return value.text.empty() ? Directive{place, {name}} : Directive{place, {name, value.text}};
-}
-
-struct Resources {
-  struct Route {
-    const Value* action;  // of a route, or a TCP proxy
-    const Value* host;    // the virtual host, or the action again
-  };
-  std::map<std::string, const Value*> clusters;
-  std::map<std::string, const Value*> assignments;
-  std::multimap<std::string, Route> routes;
-  // A connection manager has the HTTP filters. It holds its route table, or names it for RDS.
-  std::vector<const Value*> managers;
-  std::vector<const Value*> tables;
-  // The scenario is made from these objects.
-  std::vector<const Value*> chosen;
-  Words log_formats;
-
-  void walk(const Value& value, const Value* host) {
-    if (value.text.contains("%START_TIME")) log_formats.push_back(value.text);
-    if (has(value, "http_filters")) managers.push_back(&value);
-    if (has(value, "virtual_hosts")) tables.push_back(&value);
-    if (has(value, "routes")) host = &value;
-    const Route route{&value, host != nullptr ? host : &value};
-    for (const char* key :
-         {"lb_policy", "connect_timeout", "load_assignment", "eds_cluster_config", "hosts"}) {
-      if (has(value, "name") && has(value, key)) clusters[at(value, "name").text] = &value;
-    }
-    if (has(value, "endpoints")) assignments[at(value, "cluster_name").text] = &value;
-    if (value.key == "route" || has(value, "stat_prefix")) {
-      routes.emplace(at(value, "cluster").text, route);
-      for (const Value& each : at(value, "weighted_clusters.clusters").children)
-        routes.emplace(at(each, "name").text, route);
-    }
-    for (const Value& child : value.children) walk(child, host);
-  }
-};
-
-std::optional<Duration> time_of(const Directive& line, Draft& draft) {
-  const std::optional<Duration> time = parse_duration(line.word(1)).value;
-  if (time && time->ns >= 0) return time;
-  draft.reject(line, line.word(1), "a time such as \"0.25s\"");
-  return {};
-}
-
 bool has_high_priority(const Value& value) {
   return is_among(lower(at(value, "priority").text), "high 1");
 }
@@ -196,208 +80,6 @@ bool has_status(const Value& ranges, int status) {
     return std::atoi(at(range, "start").text.c_str()) <= status &&
            status < std::atoi(at(range, "end").text.c_str());
   });
-}
-
-// Takes the fields of the table. Of a list only the first usual element counts.
-void read_fields(const Value& value, const std::string& path, Draft& draft) {
-  const Directive line = directive_of(value, path);
-  const auto field = std::ranges::find(fields, path, &Field::path);
-  const bool is_check = is_among(value.key, "http_health_check grpc_health_check tcp_health_check");
-  const auto lies_below = [&](const Field& each) { return each.path.starts_with(path + "."); };
-  if (field == fields.end() && !is_check && std::ranges::none_of(fields, lies_below)) return;
-  draft.inventory.mark_read(id_of(value));
-  if (field != fields.end()) {
-    if (field->type == Type::percent && !parse_ratio(value.text + "%").value)
-      draft.reject(line, value.text, "a percentage");
-    if (path.ends_with("max_requests") && value.text == "0")
-      return draft.ignore(line, path, "would reject every request");
-    if (is_among(value.key, "max_connections max_pending_requests") && draft.has("connections")) {
-      return draft.number(line, value.text, ~0U) < imported_clients
-                 ? draft.ignore(line, path, "the model limits no long-lived connections")
-                 : draft.note(line, Fate::harmless, "the scenario has fewer clients");
-    }
-    draft.take(line, field->option,
-               field->type == Type::time     ? json_of(time_of(line, draft).value_or(Duration{}))
-               : field->type == Type::number ? std::to_string(draft.number(line, value.text, ~0U))
-                                             : json_of(value.text + "%"));
-    const auto difference = std::ranges::find(differences, path, &Difference::path);
-    if (difference != differences.end()) draft.note(line, Fate::approximated, difference->text);
-  } else if (is_check) {
-    draft.take(line, "probe_type",
-               json_of(value.key[0] == 't' && !has(value, "receive") ? "connect" : "status"));
-    list_as_harmless(at(value, "receive"), draft);
-    const Value& expected = at(value, "expected_statuses");
-    if (has_status(expected, 200) && !has_status(expected, 503)) list_as_harmless(expected, draft);
-  } else if (value.is(Value::Kind::array)) {
-    for (const Value& each : value.children) {
-      if (has_high_priority(each)) {
-        draft.inventory.list(id_of(each), path, {Fate::harmless, {}, "is for high priority"});
-      } else if (&each == first_usual(value)) {
-        read_fields(each, path, draft);
-      } else {
-        draft.inventory.list(id_of(each), path,
-                             {Fate::ignored, {}, "the model has only the first"});
-      }
-    }
-  } else {
-    if (value.key.empty()) read_key(value, "priority", draft);
-    if (!value.is(Value::Kind::object)) draft.reject(line, value.text, "an object");
-    for (const Value& child : value.children) read_fields(child, path + "." + child.key, draft);
-  }
-}
-
-void read_route(const Resources::Route& route, Draft& draft) {
-  const Value& action = *route.action;
-  read_key(action, "cluster", draft);
-  if (action.key != "route") {
-    draft.pin_connections();
-    draft.set("timeout", "\"3600s\"");
-    return draft.note(directive_of(at(action, "stat_prefix"), "tcp_proxy"), Fate::taken,
-                      "connections");
-  }
-  if (has(action, "timeout")) {
-    const Directive line = directive_of(read_key(action, "timeout", draft), "route.timeout");
-    const Duration time = time_of(line, draft).value_or(Duration{});
-    draft.take(line, "timeout", time.ns > 0 ? json_of(time) : "\"3600s\"");
-    if (time.ns == 0) draft.note(line, Fate::approximated, "an hour stands for no limit");
-  }
-  if (has(action, "retry_policy") && route.host != &action)
-    list_as_harmless(at(*route.host, "retry_policy"), draft);
-  const Value& policy = at(has(action, "retry_policy") ? action : *route.host, "retry_policy");
-  if (!has(policy, "retry_on")) {  // The timeout of an attempt holds even without retries.
-    if (has(policy, "per_try_timeout"))
-      read_fields(at(policy, "per_try_timeout"), "retry_policy.per_try_timeout", draft);
-    return list_as_harmless(policy, draft);
-  }
-  const bool lists_503 =
-      std::ranges::contains(at(policy, "retriable_status_codes").children, "503", &Value::text);
-  list_as_harmless(at(policy, "retriable_status_codes"), draft);
-  Words conditions;
-  const Value& retry_on = read_key(policy, "retry_on", draft);
-  for (const std::string& word : split(retry_on.text, ", ")) {
-    const std::size_t known = conditions.size();
-    if (is_among(word, "5xx gateway-error reset")) conditions.push_back("reset");
-    if (is_among(word, "5xx gateway-error reset")) conditions.push_back("timeout");
-    if (is_among(word, "5xx gateway-error reset reset-before-request connect-failure"))
-      conditions.push_back("connect");
-    if (is_among(word, "5xx gateway-error") || (word == "retriable-status-codes" && lists_503))
-      conditions.push_back("status");
-    if (word == "unavailable")
-      draft.note(directive_of(retry_on, "retry_policy.retry_on"), Fate::approximated,
-                 "`unavailable` needs the status of gRPC, which the model's 503s lack");
-    constexpr std::string_view of_other_errors =
-        "retriable-status-codes retriable-4xx refused-stream cancelled deadline-exceeded internal "
-        "resource-exhausted unavailable envoy-ratelimited http3-post-connect-failure";
-    if (conditions.size() == known && !is_among(word, of_other_errors))
-      draft.inventory.list({retry_on.at, word}, "retry_on " + word, rule_for({}, {}));
-  }
-  draft.take_conditions(directive_of(retry_on, "retry_policy.retry_on"), conditions);
-  draft.set("retries", "1");
-  draft.set("retry_budget.share.min_concurrency", "3");  // the default of max_retries
-  for (const Value& each : at(policy, "retry_host_predicate").children) {
-    if (!at(each, "name").text.ends_with("previous_hosts")) continue;
-    const Value& list = read_key(policy, "retry_host_predicate", draft);
-    read_key(each, "typed_config", draft);
-    draft.take(directive_of(each, "retry_policy." + list.key), "reselections", "1");
-  }
-  // Without a predicate Envoy accepts every pick, and it takes 0 for its default of 1.
-  const Value& picks = read_key(policy, "host_selection_retry_max_attempts", draft);
-  if (!picks.text.empty()) {
-    const Directive line = directive_of(picks, "retry_policy." + picks.key);
-    const std::uint64_t count = std::max<std::uint64_t>(draft.number(line, picks.text, ~0U), 1);
-    draft.has("reselections") ? draft.take(line, "reselections", std::to_string(count))
-                              : draft.note(line, Fate::taken, "no effect without previous_hosts");
-  }
-  read_fields(policy, "retry_policy", draft);
-}
-
-// Returns the share of the requests that filter_enabled or filter_enforced selects. It is 0 if the
-// key is missing.
-Ratio read_fraction(const Value& limit, const std::string& key, Draft& draft) {
-  const Value& numerator = read_key(limit, key + ".default_value.numerator", draft);
-  const std::string unit = upper(read_key(limit, key + ".default_value.denominator", draft).text);
-  if (numerator.text.empty()) return {};
-  return {draft.number(directive_of(numerator, key), numerator.text),
-          is_among(unit, "MILLION 2")        ? 1'000'000U
-          : is_among(unit, "TEN_THOUSAND 1") ? 10'000U
-                                             : 100U};
-}
-
-// Reads a LocalRateLimit. The balancer has one bucket, which applies to all requests.
-void read_rate_limit(const Value& limit, Draft& draft) {
-  const Ratio enabled = read_fraction(limit, "filter_enabled", draft);
-  const Ratio enforced = read_fraction(limit, "filter_enforced", draft);
-  const Value& per_connection =
-      read_key(limit, "local_rate_limit_per_downstream_connection", draft);
-  const Value& bucket = read_key(limit, "token_bucket", draft);
-  if (bucket.is(Value::Kind::null)) return;
-  const Directive line = directive_of(bucket, "local_ratelimit.token_bucket");
-  const auto tokens = [&](const char* key, std::uint64_t otherwise) {
-    return has(bucket, key) ? draft.number(line, read_key(bucket, key, draft).text, ~0U)
-                            : otherwise;
-  };
-  const std::uint64_t burst = tokens("max_tokens", 0);
-  const std::uint64_t refill = tokens("tokens_per_fill", 1);
-  const Directive interval_line{line.at,
-                                {"fill_interval", read_key(bucket, "fill_interval", draft).text}};
-  const Duration interval = time_of(interval_line, draft).value_or(Duration{});
-
-  if (enabled.is_zero() || enforced.is_zero())
-    return draft.note(line, Fate::taken, "no limit without filter_enabled and filter_enforced");
-  if (std::min(enabled, enforced) < Ratio{1, 1} || is_true(per_connection) ||
-      draft.has("rate_limit"))
-    return draft.ignore(line, line.words[0], "the model has one bucket for all requests");
-  // The option rate_limit.burst accepts no higher value.
-  constexpr std::uint64_t max_burst = 1'000'000;
-  if (burst == 0 || burst > max_burst || refill == 0 || interval.ns == 0)
-    return draft.ignore(line, line.words[0], "a bucket needs a refill and 1 to 1,000,000 tokens");
-  draft.take(line, "rate_limit.rate", json_of(to_text(Rate{refill, interval})));
-  draft.take(line, "rate_limit.burst", std::to_string(burst));
-  if (refill > burst)
-    draft.note(line, Fate::approximated,
-               "tokens arrive evenly, where some versions add them at once");
-}
-
-// Any of `scopes` may replace the filter's configuration, and the last one wins. A filter other
-// than the router and the local rate limit stays unread.
-void read_http_filter(const Value& filter, const std::vector<const Value*>& scopes, Draft& draft) {
-  const std::string& name = at(filter, "name").text;
-  const std::string& type = at(filter, "typed_config.@type").text;
-  const bool is_limit = name.ends_with(".local_ratelimit") || type.ends_with(".LocalRateLimit");
-  if (!is_limit && !name.ends_with(".router") && !type.ends_with(".Router")) return;
-  read_key(filter, "name", draft);
-  const Value* config = &at(filter, "typed_config");
-  bool is_disabled = is_true(read_key(filter, "disabled", draft));
-  for (const Value* scope : scopes) {
-    if (const Value* own = read_key(*scope, "typed_per_filter_config", draft).find(name)) {
-      list_as_harmless(*std::exchange(config, own), draft);
-      is_disabled = false;
-    }
-  }
-  if (is_disabled) return list_as_harmless(*config, draft);
-  draft.inventory.mark_read(id_of(*config));
-  if (is_limit) read_rate_limit(*config, draft);
-}
-
-// Reads the filters of the connection managers whose requests take the route.
-void read_http_filters(const Resources::Route& route, Resources& resources, Draft& draft) {
-  std::vector<const Value*> scopes;
-  for (const Value* table : resources.tables) {
-    if (encloses(*table, route.action)) scopes.push_back(table);
-  }
-  const std::string table_name = scopes.empty() ? "" : at(*scopes[0], "name").text;
-  scopes.push_back(route.host);
-  for (const Value& entry : at(*route.host, "routes").children) {
-    if (encloses(entry, route.action)) scopes.push_back(&entry);
-  }
-  for (const Value* manager : resources.managers) {
-    const bool names_table =
-        !table_name.empty() && at(*manager, "rds.route_config_name").text == table_name;
-    if (!names_table && !encloses(*manager, route.action)) continue;
-    resources.chosen.push_back(manager);
-    for (const Value& filter : read_key(*manager, "http_filters", draft).children)
-      read_http_filter(filter, scopes, draft);
-  }
 }
 
 void add_server(const Value& host, const Value& place, bool is_backup, bool uses_dns,
@@ -477,28 +159,29 @@ bool read_protocol(const Value& value, Draft& draft) {
   return is_http2;
 }
 
+// Over HTTP/2 no request needs a connection of its own, so the limits on that are not read.
+void pass_over_limits_of_connections(const Value& cluster, Draft& draft) {
+  const Value* thresholds = first_usual(at(cluster, "circuit_breakers.thresholds"));
+  if (thresholds == nullptr) return;
+  bool has_limit = false;
+  for (const Value& each : thresholds->children) {
+    if (!is_among(each.key, "max_connections max_pending_requests")) continue;
+    draft.inventory.list(id_of(each), "circuit_breakers.thresholds." + each.key,
+                         {Fate::harmless, {}, "has no effect over HTTP/2"});
+    has_limit = true;
+  }
+  if (has_limit) {
+    draft.result.assumed.push_back(
+        {"assumed_multiplexing", "over HTTP/2, no request waits for a connection"});
+  }
+}
+
 // Each limit is 1,024 by default. Over HTTP/1.1, each request needs a connection of its own.
-void complete_limits(const Value& cluster, Draft& draft) {
-  const bool is_http2 = read_protocol(cluster, draft);
-  if (draft.has("connections")) return;
+void complete_limits(Draft& draft) {
   const auto limit = [&](const char* option) {
     if (!draft.has(option)) draft.set(option, "1024");
     return std::stoull(std::ranges::find(draft.config.parts, option, &Setting::key)->json);
   };
-  if (is_http2) {
-    const auto is_limit = [](const Setting& each) {
-      return is_among(each.key, "total_connections max_pending");
-    };
-    if (std::erase_if(draft.config.parts, is_limit) == 0) return;
-    for (Remark& remark : draft.result.remarks | std::views::values) {
-      if (std::ranges::any_of(remark.reasons, [](const std::string& each) {
-            return is_among(each, "total_connections max_pending");
-          }))
-        remark = {remark.directive, Fate::harmless, {"has no effect over HTTP/2"}};
-    }
-    return draft.result.assumed.push_back(
-        {"assumed_multiplexing", "over HTTP/2, no request waits for a connection"});
-  }
   limit("max_pending");
   const std::uint64_t connections = limit("total_connections");
   if (connections <= limit("max_in_flight"))
@@ -553,40 +236,6 @@ void read_failure_percentage(const Value& outlier, Draft& draft) {
     draft.note(directive_of(enforcing, enforcing.key), Fate::approximated,
                "its minimum of hosts also holds for the success rate");
   }
-}
-
-// Returns the action, and all that is not harmless on the way from `value` down to it. A request
-// passes all filters of a list, but only one of the listeners or routes.
-std::string settings_around(const Value& value, const Value* action) {
-  std::string settings;
-  const bool is_list = value.is(Value::Kind::array);
-  for (const Value& child : value.children) {
-    const std::string& name = is_list ? at(child, "name").text : child.key;
-    if (encloses(child, action) || child.key.ends_with("filters")) {
-      settings += settings_around(child, action);
-    } else if ((!is_list || value.key.ends_with("filters")) && !is_among(child.key, label_keys) &&
-               rule_for(envoy_rules(), {name}).fate != Fate::harmless) {
-      settings += child.key + to_json(child);
-    }
-  }
-  return settings;
-}
-
-// A route that matches any path takes the traffic that the others leave.
-RouteChoice choice_of(const Resources::Route& route, const Value& root) {
-  RouteChoice choice{route.action->at, at(*route.action, "stat_prefix").text, false,
-                     settings_around(root, route.action)};
-  for (const Value& entry : at(*route.host, "routes").children) {
-    if (!encloses(entry, route.action)) continue;
-    const Value& match = at(entry, "match");
-    std::vector<Value> conditions = match.children;
-    std::erase_if(conditions, [](const Value& each) { return each.key == "case_sensitive"; });
-    for (const char* key : {"prefix", "path", "path_separated_prefix", "safe_regex.regex"})
-      choice.name += at(match, key).text;
-    choice.takes_remaining_traffic =
-        conditions.size() == 1 && has(match, "prefix") && choice.name.size() <= 1;
-  }
-  return choice;
 }
 
 // Writes equal values alike, so that the table of rules can name a default.
@@ -663,10 +312,7 @@ std::string read_policy(const Value& cluster, const Value* action, Draft& draft)
   return policy;
 }
 
-}  // namespace
-
-void read_envoy(Value root, Draft& draft) {
-  normalise(root);
+void read_configuration(const Value& root, Draft& draft) {
   if (has(root, "cluster_manager.clusters"))
     return draft.problems.add(ErrorCode::unsupported, {root.at.source},
                               "expected Envoy's API v2 or v3, found v1");
@@ -709,6 +355,8 @@ void read_envoy(Value root, Draft& draft) {
   }
   if (has(cluster, "common_lb_config.healthy_panic_threshold"))
     draft.set("panic_threshold", "\"0%\"");
+  const bool is_http2 = read_protocol(cluster, draft);
+  if (is_http2 && !draft.has("connections")) pass_over_limits_of_connections(cluster, draft);
   for (const Value& field : cluster.children) {
     if (field.key == policy + "_lb_config" ||
         is_among(
@@ -718,10 +366,65 @@ void read_envoy(Value root, Draft& draft) {
   }
   read_retry_budget(cluster, draft);
   read_failure_percentage(at(cluster, "outlier_detection"), draft);
-  complete_limits(cluster, draft);
+  if (!is_http2 && !draft.has("connections")) complete_limits(draft);
   read_servers(cluster, resources, draft);
   note_panic_from_start(cluster, draft);
   list_keys(root, "", resources, draft);
 }
 
-}  // namespace ballast::importing
+}  // namespace
+
+void read_fields(const Value& value, const std::string& path, Draft& draft) {
+  const Directive line = directive_of(value, path);
+  const auto field = std::ranges::find(fields, path, &Field::path);
+  const bool is_check = is_among(value.key, "http_health_check grpc_health_check tcp_health_check");
+  const auto lies_below = [&](const Field& each) { return each.path.starts_with(path + "."); };
+  if (field == fields.end() && !is_check && std::ranges::none_of(fields, lies_below)) return;
+  if (field != fields.end() && draft.inventory.listed.contains(id_of(value))) return;
+  draft.inventory.mark_read(id_of(value));
+  if (field != fields.end()) {
+    if (field->type == Type::percent && !parse_ratio(value.text + "%").value)
+      draft.reject(line, value.text, "a percentage");
+    if (path.ends_with("max_requests") && value.text == "0")
+      return draft.ignore(line, path, "would reject every request");
+    if (is_among(value.key, "max_connections max_pending_requests") && draft.has("connections")) {
+      return draft.number(line, value.text, ~0U) < imported_clients
+                 ? draft.ignore(line, path, "the model limits no long-lived connections")
+                 : draft.note(line, Fate::harmless, "the scenario has fewer clients");
+    }
+    draft.take(line, field->option,
+               field->type == Type::time     ? json_of(time_of(line, draft).value_or(Duration{}))
+               : field->type == Type::number ? std::to_string(draft.number(line, value.text, ~0U))
+                                             : json_of(value.text + "%"));
+    const auto difference = std::ranges::find(differences, path, &Difference::path);
+    if (difference != differences.end()) draft.note(line, Fate::approximated, difference->text);
+  } else if (is_check) {
+    draft.take(line, "probe_type",
+               json_of(value.key[0] == 't' && !has(value, "receive") ? "connect" : "status"));
+    list_as_harmless(at(value, "receive"), draft);
+    const Value& expected = at(value, "expected_statuses");
+    if (has_status(expected, 200) && !has_status(expected, 503)) list_as_harmless(expected, draft);
+  } else if (value.is(Value::Kind::array)) {
+    for (const Value& each : value.children) {
+      if (has_high_priority(each)) {
+        draft.inventory.list(id_of(each), path, {Fate::harmless, {}, "is for high priority"});
+      } else if (&each == first_usual(value)) {
+        read_fields(each, path, draft);
+      } else {
+        draft.inventory.list(id_of(each), path,
+                             {Fate::ignored, {}, "the model has only the first"});
+      }
+    }
+  } else {
+    if (value.key.empty()) read_key(value, "priority", draft);
+    if (!value.is(Value::Kind::object)) draft.reject(line, value.text, "an object");
+    for (const Value& child : value.children) read_fields(child, path + "." + child.key, draft);
+  }
+}
+
+}  // namespace ballast::importing::envoy
+
+void ballast::importing::read_envoy(Value root, Draft& draft) {
+  envoy::normalise(root);
+  envoy::read_configuration(root, draft);
+}
