@@ -113,10 +113,6 @@ class CommandLine {
     const CommandSpec program = program_spec();
     app_.set_help_flag(std::string(help_option.names), std::string(help_option.help));
     for (const OptionSpec& option : program.options) declare_option(app_, option);
-    for (const CommandSpec& spec : commands_) {
-      app_.add_subcommand(std::string(spec.name), std::string(spec.summary));
-    }
-    app_.require_subcommand(0, 1);  // in "describe check", "check" is an argument
   }
 
   ExitCode execute(std::vector<std::string> words) {
@@ -190,9 +186,11 @@ class CommandLine {
  private:
   CLI::App& parser() { return *app_.get_subcommand(std::string(command_->name)); }
 
-  // Declaring the options of all commands would slow down every start.
+  // Declaring all commands would slow down every start.
   void declare_command() {
-    CLI::App& app = parser();
+    app_.require_subcommand(0, 1);  // in "describe describe", the second word is an argument
+    CLI::App& app =
+        *app_.add_subcommand(std::string(command_->name), std::string(command_->summary));
     app.footer(examples_of(*command_));
     for (const OptionSpec& option : command_->options) declare_option(app, option);
   }

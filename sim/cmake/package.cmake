@@ -9,7 +9,8 @@ endif()
 # - A static libgcc would need glibc 2.35.
 # - Unused code of libstdc++ needs glibc 2.36. The default linker drops that need; gold keeps it.
 # - glibc stays shared, because its licence has terms for programs that contain it.
-set(portable -static-libstdc++ -Wl,--gc-sections -fuse-ld=bfd)
+# At a fixed address the program needs no relocation, which would be a third of its start.
+set(portable -static-libstdc++ -Wl,--gc-sections -fuse-ld=bfd -no-pie)
 check_linker_flag(CXX "${portable}" BALLAST_HAS_STATIC_LIBSTDCXX)
 if(BALLAST_HAS_STATIC_LIBSTDCXX)
   target_link_libraries(ballast PRIVATE ${portable})  # these follow the options of ballast_flags

@@ -1,5 +1,6 @@
 #include "sim/protocol/any_fact.h"
 
+#include <algorithm>
 #include <stdexcept>
 #include <string>
 
@@ -19,16 +20,14 @@ std::span<const FactKind* const> fact_kinds() { return all_fact_kinds(); }
 
 void FactKind::enlist() {
   std::vector<const FactKind*>& all = all_fact_kinds();
-  auto place = all.begin();
+  const auto place = std::ranges::lower_bound(all, name, {}, &FactKind::name);
+  if (place != all.end() && (*place)->name == name)
+    throw std::logic_error(Sentence("two facts are named \"{}\": rename one", name).text());
   for (const FactKind* other : all) {
-    if (other->name == name) {
-      throw std::logic_error(Sentence("two facts are named \"{}\": rename one", name).text());
-    }
     if (other->code == code) {
       throw std::logic_error(
           Sentence("the facts \"{}\" and \"{}\" have the same code", other->name, name).text());
     }
-    if (other->name < name) ++place;
   }
   if (all.size() == FactSet::max_kinds) throw std::logic_error("too many kinds of facts");
   index = all.size();

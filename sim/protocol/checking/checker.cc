@@ -1,5 +1,6 @@
 #include "sim/protocol/checking/checker.h"
 
+#include <algorithm>
 #include <stdexcept>
 #include <utility>
 
@@ -64,11 +65,8 @@ void register_check(CheckInfo info, const ListenerFactory& factory) {
   }
   info.factory = &factory;
   std::vector<CheckInfo>& all = all_checks();
-  auto place = all.begin();
-  for (const CheckInfo& other : all) {
-    if (other.rank != info.rank ? other.rank < info.rank : other.name < info.name) ++place;
-  }
-  all.insert(place, info);
+  const auto order = [](const CheckInfo& each) { return std::pair(each.rank, each.name); };
+  all.insert(std::ranges::lower_bound(all, order(info), {}, order), info);
 }
 
 void register_check(const CheckExtension& extension) {

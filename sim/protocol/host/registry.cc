@@ -64,10 +64,8 @@ void register_bugs(std::string_view corpus) {
 
 void register_entry(CatalogueEntry entry) {
   auto& all = all_entries();
-  const auto place = std::find_if(all.begin(), all.end(), [&](const CatalogueEntry& other) {
-    return std::pair(entry.kind, entry.name) < std::pair(other.kind, other.name);
-  });
-  all.insert(place, entry);
+  const auto order = [](const CatalogueEntry& each) { return std::pair(each.kind, each.name); };
+  all.insert(std::ranges::upper_bound(all, order(entry), {}, order), entry);
 }
 
 Support AlgorithmInfo::support(const std::any& given, Operation operation) const {
