@@ -55,24 +55,22 @@ std::unique_ptr<Process> make_server(const NodeGroup& group, const ConnectedGrou
   return algorithm.make(algorithm.connected(node_config, connected.peers));
 }
 
-void add_servers(const Scenario& scenario, const JobSource* jobs, World& world) {
+void add_servers(const Scenario& scenario, const std::vector<Group>& groups, const JobSource* jobs,
+                 World& world) {
   const std::vector<ConnectedGroup> connected = connect_groups(scenario, jobs);
-  const auto servers = std::make_shared<std::vector<NodeId>>();
-  for (std::uint32_t number = 1, last = scenario.server_count(); number <= last; ++number)
-    servers->push_back({number});
+  const auto servers =
+      std::make_shared<std::vector<NodeId>>(NodeSet::first(scenario.server_count()).nodes());
   std::vector<const AlgorithmConfig*> with_sidecars;
   for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
     const AlgorithmInfo& algorithm = *scenario.groups[g].algorithm;
     if (scenario.groups[g].connects())
       with_sidecars.push_back(&algorithm.options(connected[g].config));
   }
-  NodeId node;
   for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
     const NodeGroup& group = scenario.groups[g];
     const CpuSpec& cpu = scenario.cpu_of(group);
     const auto cpu_costs = cpu.has_costs() ? std::make_shared<const CpuSpec>(cpu) : nullptr;
-    for (std::uint32_t i = 0; i < group.count; ++i) {
-      node = node.next();
+    for (const NodeId node : groups[g].nodes) {
       NodeSettings settings;
       settings.name = to_text(node);
       settings.group = static_cast<std::uint32_t>(g + 1);
@@ -97,9 +95,7 @@ void add_servers(const Scenario& scenario, const JobSource* jobs, World& world) 
 void add_clients(const Scenario& scenario, const std::vector<Group>& groups, const JobSource* jobs,
                  Duration start, World& world) {
   if (scenario.client_count() == 0) return;
-  const auto target = std::find_if(groups.begin(), groups.end(), [&](const Group& group) {
-    return group.name == scenario.workload->target;
-  });
+  const auto target = std::ranges::find(groups, scenario.workload->target, &Group::name);
   const Traits target_traits = scenario.workload_target().traits();
   const auto* replay = std::get_if<Replay>(&scenario.workload->arrivals);
   const auto service_times = replay != nullptr ? replay->service_times() : SharedList<Duration>{};
@@ -172,7 +168,7 @@ World build_world(const Scenario& scenario, Duration workload_start) {
   const std::unique_ptr<JobSource> jobs = scenario.workload && scenario.workload->jobs
                                               ? scenario.workload->jobs->source(scenario.seed)
                                               : nullptr;
-  add_servers(scenario, jobs.get(), world);
+  add_servers(scenario, groups, jobs.get(), world);
   add_clients(scenario, groups, jobs.get(), workload_start, world);
   set_members(scenario, groups, world);
   world.set_network(network_of(scenario, scenario.network, groups));

@@ -36,17 +36,14 @@ struct ElectionTimeouts {
 };
 
 std::optional<ElectionTimeouts> election_timeouts_of(const Scenario& scenario) {
-  std::uint32_t first = 1;
-  for (const NodeGroup& group : scenario.groups) {
-    if (group.traits().election_timeout) {
-      const std::size_t g = static_cast<std::size_t>(&group - scenario.groups.data());
-      ElectionTimeouts timeouts{{}, Voters(scenario.node_groups()[g]).fewest(), g};
-      for (std::uint32_t i = 0; i < group.count; ++i) {
-        timeouts.ranges.push_back(*group.traits(group.config_of({first + i})).election_timeout);
-      }
-      return timeouts;
-    }
-    first += group.count;
+  for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
+    const NodeGroup& group = scenario.groups[g];
+    if (!group.traits().election_timeout) continue;
+    const Voters voters(scenario.node_groups()[g]);
+    ElectionTimeouts timeouts{{}, voters.fewest(), g};
+    for (const NodeId node : voters.members())
+      timeouts.ranges.push_back(*group.traits(group.config_of(node)).election_timeout);
+    return timeouts;
   }
   return std::nullopt;
 }

@@ -28,6 +28,19 @@ struct RunView {
 
   // Only a recorded run has findings, so that they cost a sweep nothing.
   bool is_recorded() const { return options.is_recorded(); }
+
+  // Returns null unless the node is a server.
+  const NodeGroup* group_of(NodeId node) const {
+    const std::size_t index = observer.group_of(node);
+    return node && index < scenario.groups.size() ? &scenario.groups[index] : nullptr;
+  }
+  // These two REQUIRE one of the scenario's groups.
+  std::size_t index_of(const NodeGroup& group) const {
+    return static_cast<std::size_t>(&group - scenario.groups.data());
+  }
+  const std::vector<NodeId>& nodes_in(const NodeGroup& group) const {
+    return observer.voters()[index_of(group)].members();
+  }
 };
 
 }  // namespace ballast

@@ -11,48 +11,39 @@ namespace ballast {
 namespace {
 
 // Two groups of real servers may have the same name, but each has goals of its own.
-std::uint64_t times_reached(const AlgorithmInfo& algorithm, std::size_t goal,
-                            const Scenario& scenario, const World& world) {
+std::uint64_t times_reached(const AlgorithmInfo& algorithm, std::size_t goal, const RunView& run) {
   std::uint64_t count = 0;
-  std::uint32_t first_node = 1;
-  for (const NodeGroup& group : scenario.groups) {
-    for (std::uint32_t i = 0; i < group.count && group.algorithm == &algorithm; ++i) {
-      const auto& reached = world.machine({first_node + i}).goals_reached;
+  for (const NodeGroup& group : run.scenario.groups) {
+    if (group.algorithm != &algorithm) continue;
+    for (const NodeId node : run.nodes_in(group)) {
+      const auto& reached = run.world.machine(node).goals_reached;
       if (!reached.empty()) count += reached[goal];
     }
-    first_node += group.count;
   }
   return count;
 }
 
-std::vector<GoalTally> count_goals(const Scenario& scenario, const World& world) {
+std::vector<GoalTally> count_goals(const RunView& run) {
+  const Scenario& scenario = run.scenario;
   std::vector<GoalTally> all;
   std::vector<const AlgorithmInfo*> seen;
   const std::vector<Operation> workload_operations =
       scenario.workload ? operations_of(*scenario.workload) : std::vector<Operation>{};
   for (const NodeGroup& group : scenario.groups) {
-    if (std::find(seen.begin(), seen.end(), group.algorithm) != seen.end()) continue;
+    if (std::ranges::contains(seen, group.algorithm)) continue;
     seen.push_back(group.algorithm);
-    const bool gets_workload =
-        std::any_of(scenario.groups.begin(), scenario.groups.end(), [&](const NodeGroup& other) {
-          return other.algorithm == group.algorithm && scenario.gets_workload(other);
-        });
+    const bool gets_workload = std::ranges::any_of(scenario.groups, [&](const NodeGroup& other) {
+      return other.algorithm == group.algorithm && scenario.gets_workload(other);
+    });
     // The few requests of a script, or of a workload that stops, cannot reach every goal.
     const bool demanded = !scenario.workload || (gets_workload && !scenario.workload->is_finite());
     const AlgorithmConfig& options = group.algorithm->options(group.config);
     for (std::size_t goal = 0; goal < group.algorithm->goals.size(); ++goal) {
       const GoalInfo& info = group.algorithm->goals[goal];
       const bool lacks_operation =
-          gets_workload && info.needs &&
-          std::count(workload_operations.begin(), workload_operations.end(), *info.needs) == 0;
-      GoalTally tally{group.algorithm->name,
-                      info.name,
-                      0,
-                      options.can_reach(goal) && !lacks_operation,
-                      demanded,
-                      info.if_idle};
-      tally.count = times_reached(*group.algorithm, goal, scenario, world);
-      all.push_back(tally);
+          gets_workload && info.needs && !std::ranges::contains(workload_operations, *info.needs);
+      all.push_back({group.algorithm->name, info.name, times_reached(*group.algorithm, goal, run),
+                     options.can_reach(goal) && !lacks_operation, demanded, info.if_idle});
     }
   }
   return all;
@@ -94,7 +85,7 @@ RunOutcome counts_of(const RunView& run) {
   outcome.operations = run.observer.operation_counts();
   outcome.activity = run.observer.activity();
   outcome.faults = run.injector.history();
-  outcome.goals = count_goals(run.scenario, run.world);
+  outcome.goals = count_goals(run);
   return outcome;
 }
 

@@ -119,13 +119,10 @@ std::vector<NodeId> with_nodes_left_dead(const Core& core) {
 Core choose_core(const Scenario& scenario, const World& world, const std::vector<Voters>& voters) {
   Core core;
   Stream random(scenario.seed, Purpose::core, 0);
-  std::uint32_t next_node = 1;
   for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
     const NodeGroup& group = scenario.groups[g];
-    std::vector<NodeId> startable;
-    for (std::uint32_t i = 0; i < group.count; ++i, ++next_node) {
-      if (!world.refuses_to_start({next_node})) startable.push_back({next_node});
-    }
+    std::vector<NodeId> startable = voters[g].members();
+    std::erase_if(startable, [&](NodeId node) { return world.refuses_to_start(node); });
     core.why_no_quorum = why_no_core(group, startable, world, voters[g]);
     if (core.why_no_quorum) return core;
     const std::size_t min_core_size =
@@ -146,7 +143,7 @@ Core choose_core(const Scenario& scenario, const World& world, const std::vector
     core.nodes.insert(core.nodes.end(), startable.begin(), chosen);
     core.reserves.emplace_back(chosen, startable.end());
   }
-  for (; next_node <= world.node_count(); ++next_node) core.nodes.push_back({next_node});
+  core.nodes.append_range(clients_in(world, scenario.server_count()).nodes());
   sort_ascending(core.nodes);
   // With grids, weights or non-voters, size alone does not make a quorum.
   restore_quorums(core, world, voters);
@@ -218,9 +215,17 @@ bool has_quorums(const Core& core, const World& world, const std::vector<Voters>
   return true;
 }
 
+NodeSet clients_in(const World& world, std::uint32_t servers) {
+  return NodeSet::first(world.node_count()) - NodeSet::first(servers);
+}
+
 void connect_clients(std::uint32_t servers, World& world) {
-  const NodeSet clients = NodeSet::first(world.node_count()) - NodeSet::first(servers);
-  world.heal_all(LinkSet::between(NodeSet::first(servers), clients));
+  world.heal_all(LinkSet::between(NodeSet::first(servers), clients_in(world, servers)));
+}
+
+void slow_clients_down(std::uint64_t divisor, std::uint32_t servers, World& world) {
+  for (const NodeId client : clients_in(world, servers).nodes())
+    world.impose(client, condition::RateMultiplier{{1, divisor}});
 }
 
 void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_unhealed_disrupt,

@@ -70,6 +70,9 @@ void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_unhea
 // it would be a kill, which the scenario may never ask for. Returns the nodes of those processes.
 // The caller must restart each when it is down.
 std::vector<NodeId> heal_without_killing(World& world);
+NodeSet clients_in(const World& world, std::uint32_t servers);
+// Divides the request rate of each client.
+void slow_clients_down(std::uint64_t divisor, std::uint32_t servers, World& world);
 // Heals the links between all servers and all clients.
 void connect_clients(std::uint32_t servers, World& world);
 

@@ -56,10 +56,8 @@ class BackgroundWorkWait {
       if (!wait_for_duties(default_limit / duty_command_attempts)) return;
     }
     // The clients are paused, because under load even a correct follower may stay behind forever.
-    for (NodeId client{run_.scenario.server_count() + 1}; client.value <= run_.world.node_count();
-         client = client.next()) {
+    for (const NodeId client : clients_in(world_, run_.scenario.server_count()).nodes())
       world_.pause(client);
-    }
     healing_.clients_paused = true;
     update_remaining_work();
     for (;;) {
@@ -166,11 +164,11 @@ class BackgroundWorkWait {
   }
 
   void report_violation(const UnfinishedDuty& unfinished) const {
-    std::vector<NodeId> servers = healing_.core;
-    std::erase_if(servers, [&](NodeId node) { return node.value > run_.scenario.server_count(); });
-    unfinished.duty->raise(current_event(unfinished.remaining_work.node),
-                           Sentence("{}, although {} have run and reached each other since {}",
-                                    unfinished.remaining_work.sentence, servers, healing_.at));
+    const NodeSet servers = NodeSet::first(run_.scenario.server_count()) & healing_.core;
+    unfinished.duty->raise(
+        current_event(unfinished.remaining_work.node),
+        Sentence("{}, although {} have run and reached each other since {}",
+                 unfinished.remaining_work.sentence, servers.nodes(), healing_.at));
   }
 
   const RunView& run_;

@@ -108,10 +108,8 @@ std::string proxy_connections_held(const MissedDeadline& missed) {
   const Counters& counters = missed.run.world.counters();
   std::vector<NodeId> proxies;
   std::string name;
-  NodeId node;
   for (const NodeGroup& group : missed.run.scenario.groups) {
-    for (std::uint32_t i = 0; i < group.count; ++i) {
-      node = node.next();
+    for (const NodeId node : missed.run.nodes_in(group)) {
       if (!group.traits(group.config_of(node)).holds_places) continue;
       proxies.push_back(node);
       name = group.name;

@@ -36,9 +36,8 @@ std::optional<Note> fault_outside_model_of(NodeId node, const RunView& run) {
   if (!run.injector.has_left_fault_model()) return std::nullopt;
   const Scenario& scenario = run.scenario;
   const auto group_of = [&](NodeId each) {
-    return each.value <= scenario.server_count()
-               ? run.observer.group_of(each)
-               : static_cast<std::size_t>(&scenario.workload_target() - scenario.groups.data());
+    return each.value <= scenario.server_count() ? run.observer.group_of(each)
+                                                 : run.index_of(scenario.workload_target());
   };
   const std::vector<bool> is_concerned = groups_connected_to(group_of(node), scenario.groups);
   for (FaultRecord each : run.injector.history()) {

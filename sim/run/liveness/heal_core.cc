@@ -183,11 +183,7 @@ class CoreLiveness final : public RunCheck, public RunListener {
   ProgressDeadline begin_wait() {
     heal_core();
     report_.healing.at = healed_at_ = run_.world.now();
-    report_.healing.unhealed_servers.clear();
-    for (NodeId node{1}; node.value <= server_count_; node = node.next()) {
-      if (!std::ranges::binary_search(core_.nodes, node))
-        report_.healing.unhealed_servers.push_back(node);
-    }
+    report_.healing.unhealed_servers = (NodeSet::first(server_count_) - core_.nodes).nodes();
     usage_at_healing_ = mark_usage(run_.scenario, run_.world);
     work_at_healing_ = work_done();
     requests_since_healing_ = requests_at_last_answer_ = answers_since_healing_ = 0;
@@ -204,11 +200,7 @@ class CoreLiveness final : public RunCheck, public RunListener {
     reduce_load();
   }
 
-  void reduce_load() {
-    for (std::uint32_t client = server_count_ + 1; client <= run_.world.node_count(); ++client) {
-      world_->impose({client}, condition::RateMultiplier{{1, load_divisor_}});
-    }
-  }
+  void reduce_load() { slow_clients_down(load_divisor_, server_count_, *world_); }
 
   // Whether even the reduced load may be too much, although no node reports a backlog. If some
   // nodes were left broken, the others get their requests too. If there is a proxy, slow links can
@@ -391,8 +383,7 @@ class CoreLiveness final : public RunCheck, public RunListener {
     evidence.stuck = stuck;
     evidence.is_livelock = livelock_.is_livelock();
     judged_count_ = 1;
-    std::vector<NodeId> servers = core_.nodes;
-    std::erase_if(servers, [&](NodeId node) { return node.value > server_count_; });
+    const std::vector<NodeId> servers = (NodeSet::first(server_count_) & core_.nodes).nodes();
     Sentence sentence =
         stuck ? Sentence("the core {} was healed at {} with all clients, but {}", servers,
                          healed_at_, request_classes_.describe_unanswered(*stuck))

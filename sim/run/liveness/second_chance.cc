@@ -19,9 +19,7 @@ class SecondChance final : public RunCheck {
     const Time end = saturating_add(heal_everything(extension),
                                     Liveness{}.limit(inactivity_timeout_of(run_.scenario)));
     World& world = extension.take_over();
-    for (NodeId client{run_.scenario.server_count() + 1}; client.value <= world.node_count();
-         client = client.next())
-      world.impose(client, condition::RateMultiplier{{1, load_divisor}});
+    slow_clients_down(load_divisor, run_.scenario.server_count(), world);
     while (!run_.status.is_stopped && has_starved_operation(run_) &&
            world.counters().events < last_event) {
       if (extension.step(end) != RunExtension::Result::executed) return;

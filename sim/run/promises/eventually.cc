@@ -78,11 +78,9 @@ class EventuallyCheck final : public EventRunCheck {
     const Scenario& scenario = run_.scenario;
     if (scenario.client_count() == 0) return;
     const std::int64_t divisor = inactivity_timeout_of(scenario) / mean_gap(*scenario.workload);
-    const condition::RateMultiplier pace{
-        {1, static_cast<std::uint64_t>(std::clamp<std::int64_t>(divisor, 1, max_load_divisor))}};
-    for (NodeId client{scenario.server_count() + 1}; client.value <= scenario.node_count();
-         client = client.next())
-      world.impose({client}, pace);
+    slow_clients_down(
+        static_cast<std::uint64_t>(std::clamp<std::int64_t>(divisor, 1, max_load_divisor)),
+        scenario.server_count(), world);
   }
 
   // Returns a reason if each open key comes from nodes that have lost more than they can tolerate.

@@ -75,13 +75,11 @@ class InvariantsCheck final : public RunCheck {
 
 std::unique_ptr<RunCheck> make_invariants_check(const RunView& run) {
   std::vector<GroupInvariant> watched;
-  std::uint32_t before = 0;
   for (const NodeGroup& group : run.scenario.groups) {
     for (const Invariant* each : invariants()) {
       if (find_algorithm(each->algorithm) == group.algorithm)
-        watched.push_back({each, {before + 1}, {before + group.count}});
+        watched.push_back({each, run.nodes_in(group).front(), run.nodes_in(group).back()});
     }
-    before += group.count;
   }
   return watched.empty() ? nullptr : std::make_unique<InvariantsCheck>(run, std::move(watched));
 }

@@ -6,17 +6,6 @@
 #include "sim/load/dialect.h"
 
 namespace ballast {
-namespace {
-
-// Returns the group of each node, indexed by its number. The entry of a client is null.
-std::vector<const NodeGroup*> groups_by_node(const Scenario& scenario) {
-  std::vector<const NodeGroup*> groups{nullptr};
-  for (const NodeGroup& group : scenario.groups) groups.insert(groups.end(), group.count, &group);
-  groups.resize(groups.size() + scenario.client_count());
-  return groups;
-}
-
-}  // namespace
 
 void RequestDeliveries::see(const Occurrence& seen, const World& world) {
   const std::optional<ClientMessage> message = client_message(nullptr, seen, world);
@@ -28,11 +17,9 @@ void RequestDeliveries::see(const Occurrence& seen, const World& world) {
       {message->request.id, seen.peer, seen.node, seen.message, seen.event, seen.at, is_refusal});
 }
 
-RequestDeliveries::ByRequest RequestDeliveries::executions(const Scenario& scenario,
-                                                           const Store& store) const {
-  const std::vector<const NodeGroup*> groups = groups_by_node(scenario);
+RequestDeliveries::ByRequest RequestDeliveries::executions(const Store& store) const {
   const auto is_store_node = [&](NodeId node) {
-    return std::ranges::count(store.groups, groups[node.value]) > 0;
+    return std::ranges::contains(store.groups, run_.group_of(node));
   };
   ByRequest by_request;
   std::set<std::uint64_t> messages_sent_by_store;
@@ -52,7 +39,7 @@ RequestDeliveries::ByRequest RequestDeliveries::executions(const Scenario& scena
 
 // Each delivery or refusal entitles its receiver to send the request once. A balancer that sends it
 // more often has repeated it. Messages are numbered as they are sent.
-std::string RequestDeliveries::why_repeated(const Scenario& scenario, RequestId request) const {
+std::string RequestDeliveries::why_repeated(RequestId request) const {
   std::map<NodeId, std::int64_t> sends_allowed{{request.client, 1}};
   std::set<std::uint64_t> messages;
   const auto submits_twice = [](const Fault& fault) { return fault.action.is<DoubleSubmit>(); };
@@ -64,10 +51,10 @@ std::string RequestDeliveries::why_repeated(const Scenario& scenario, RequestId 
     }
     ++sends_allowed[each.to];
     if (each.is_refusal || --sends_allowed[each.from] >= 0) continue;
-    if (const NodeGroup* sender = groups_by_node(scenario)[each.from.value])
+    if (const NodeGroup* sender = run_.group_of(each.from))
       return "The retries or hedges of nodes." + sender->name + ".config repeated it";
     if ((messages.contains(each.message - 1) || messages.contains(each.message + 1)) &&
-        std::ranges::any_of(scenario.faults, submits_twice)) {
+        std::ranges::any_of(run_.scenario.faults, submits_twice)) {
       return "The fault double_submit sent it twice; sweeps draw that fault unless "
              "workload.retry_after is null";
     }

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/kernel/observer.h"
+#include "sim/run/run_view.h"
 #include "sim/scenario/stores.h"
 
 namespace ballast {
@@ -27,6 +27,8 @@ class RequestDeliveries {
   };
   using ByRequest = std::map<RequestId, std::vector<Arrival>>;
 
+  explicit RequestDeliveries(const RunView& run) : run_(run) {}
+
   // Records a received request or refusal, and ignores other messages. REQUIRES an occurrence of
   // the kind `received`.
   void see(const Occurrence& seen, const World& world);
@@ -35,15 +37,16 @@ class RequestDeliveries {
 
   // The arrivals at which the store may have executed a request. An arrival does not count if the
   // store has refused or redirected it, or if one of the store's nodes has only passed it on.
-  ByRequest executions(const Scenario& scenario, const Store& store) const;
+  ByRequest executions(const Store& store) const;
   // Returns a sentence that says who duplicated the request (the network, a balancer, a fault or
   // the client), and which setting of the scenario allowed it.
-  std::string why_repeated(const Scenario& scenario, RequestId request) const;
+  std::string why_repeated(RequestId request) const;
 
  private:
   // Unlike sizeof(Arrival), this estimate is the same on every machine.
   static constexpr std::uint64_t bytes_per_arrival = 56;
 
+  const RunView run_;
   std::deque<Arrival> arrivals_;
 };
 

@@ -148,16 +148,12 @@ class LinearizableCheck final : public RunCheck, public RunListener {
                                  !run.options.request_to_deduplicate
                              ? min_operations_per_check
                              : never) {
-    if (run.scenario.workload)
-      target_group_ =
-          static_cast<std::size_t>(&run.scenario.workload_target() - run.scenario.groups.data());
+    if (run.scenario.workload) target_group_ = run.index_of(run.scenario.workload_target());
     if (options_.as_promised) stores_ = stores_of(run.scenario);
     if (!stores_.empty()) return;
     stores_ = {{{}, std::string(Linearizable::name)}};
-    for (const NodeGroup& group : run.scenario.groups) {
-      if (run.scenario.workload && group.name == run.scenario.workload->target)
-        stores_[0].groups = run.scenario.serving_groups(group);
-    }
+    if (run.scenario.workload)
+      stores_[0].groups = run.scenario.serving_groups(run.scenario.workload_target());
   }
 
   OccurrenceMask wants() const override {
@@ -248,8 +244,7 @@ class LinearizableCheck final : public RunCheck, public RunListener {
   // any of them may have answered, so each store sees it with an unknown outcome.
   void check_each_store(const Operations& all) {
     std::vector<RequestDeliveries::ByRequest> requests_by_store;
-    for (const Store& store : stores_)
-      requests_by_store.push_back(deliveries_.executions(run_.scenario, store));
+    for (const Store& store : stores_) requests_by_store.push_back(deliveries_.executions(store));
     for (std::size_t i = 0; i < stores_.size() && report_.violations.empty(); ++i) {
       if (stores_[i].promise.empty()) continue;
       Operations store_history;
@@ -367,8 +362,8 @@ class LinearizableCheck final : public RunCheck, public RunListener {
   // its own and has reported no decided value.
   void report_untested_store(const Store& store, const Note& why) {
     const NodeGroup& group = *store.groups.front();
-    const auto index = static_cast<std::size_t>(&group - run_.scenario.groups.data());
-    if (!group.abilities.has(Ability::own_checks) && run_.observer.decisions(index) == 0)
+    if (!group.abilities.has(Ability::own_checks) &&
+        run_.observer.decisions(run_.index_of(group)) == 0)
       return starve(why);
     why_store_untested_ = why;
   }
@@ -395,7 +390,7 @@ class LinearizableCheck final : public RunCheck, public RunListener {
   // history again, and lets each update take effect as often as it was delivered.
   void recheck_with_duplicates(const Store& store, const Operations& operations,
                                LinearizabilityResult& result) {
-    const auto executions = deliveries_.executions(run_.scenario, store);
+    const auto executions = deliveries_.executions(store);
     std::vector<RepeatedUpdate> repeated;
     for (const ClientOperation& op : operations) {
       const auto found = executions.find(op.request);
@@ -482,7 +477,7 @@ class LinearizableCheck final : public RunCheck, public RunListener {
     report_.evidence.suspect = {op.request,
                                 {first.event, second.event},
                                 headline.about(op.request),
-                                deliveries_.why_repeated(run_.scenario, op.request)};
+                                deliveries_.why_repeated(op.request)};
   }
 
   const Linearizable& options_;
@@ -490,7 +485,7 @@ class LinearizableCheck final : public RunCheck, public RunListener {
   std::vector<Store> stores_;
   std::optional<std::size_t> target_group_;
   DecidedLog log_;  // This is the log of that group.
-  RequestDeliveries deliveries_;
+  RequestDeliveries deliveries_{run_};
   std::vector<Downtime> downtimes_;
   HashMap<NodeId, std::size_t> open_downtimes_;  // Maps a crashed node to its index in downtimes_.
   std::size_t next_check_size_;  // The history is checked when it has this many operations.

@@ -15,15 +15,14 @@ constexpr const char* term_monotonic_property = "term_monotonic";
 class TermsCheck final : public RunCheck {
  public:
   explicit TermsCheck(const RunView& run) : RunCheck("terms", run) {
-    NodeId first{1};
     for (const NodeGroup& group : run.scenario.groups) {
+      const NodeId first = run.nodes_in(group).front();
       const std::string_view term_field = group.traits().term_field;
       if (!group.abilities.has(Ability::declared_types) ||
           should_read_term_from_state(run.world.process(first), term_field)) {
         nodes_.resize(first.value);
         nodes_.insert(nodes_.end(), group.count, {first, term_field});
       }
-      first.value += group.count;
     }
   }
 
