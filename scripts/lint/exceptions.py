@@ -43,7 +43,7 @@ ALLOWED = {
     ("dependencies", "sim/kernel/handler_watch.cc"): "the CPU clock of a thread, as above",
     ("mutable static", "sim/kernel/handler_watch.cc"): "the list of worlds to watch, as above",
     ("mutable static", "sim/protocol/area.cc"): "a register that is filled before main()",
-    ("mutable static", "sim/run/explainer.cc"): "a register that is filled before main()",
+    ("mutable static", "sim/run/explainer.h"): "a register that is filled before main()",
     ("dependencies", "sim/base/assert.cc"): "<cxxabi.h>, for readable names of exceptions",
     ("environment", "sim/extensions/programs/child.cc"): "the variables that a program gets",
     ("global", "sim/extensions/programs/consent.cc"): "who allows programs, which no run reads",

@@ -2,9 +2,11 @@
 // finds no violation, and changes no fingerprint.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <vector>
 
+#include "sim/base/assert.h"
 #include "sim/run/metrics/run_metric.h"
 
 namespace ballast {
@@ -28,17 +30,28 @@ class Explainer {
 };
 
 using MakeExplainer = std::unique_ptr<Explainer> (*)(const RunView& run);
-void register_explainer(int rank, MakeExplainer make);
+inline std::map<int, MakeExplainer>& explainers_by_rank() {
+  static std::map<int, MakeExplainer> all;
+  return all;
+}
+
 // Returns those that the run wants, in the order of their ranks.
-std::vector<std::unique_ptr<Explainer>> make_explainers(const RunView& run);
+inline std::vector<std::unique_ptr<Explainer>> make_explainers(const RunView& run) {
+  std::vector<std::unique_ptr<Explainer>> all;
+  for (const auto& [rank, make] : explainers_by_rank()) {
+    if (auto explainer = make(run)) all.push_back(std::move(explainer));
+  }
+  return all;
+}
 
 // Define one at namespace scope. An explainer sees what those of a lower rank have added.
 template <std::derived_from<Explainer> E>
 struct RegisterExplainer {
   explicit RegisterExplainer(int rank) {
-    register_explainer(rank, [](const RunView& run) -> std::unique_ptr<Explainer> {
+    SIM_ASSERT(!explainers_by_rank().contains(rank), "each explainer has a rank of its own");
+    explainers_by_rank()[rank] = [](const RunView& run) -> std::unique_ptr<Explainer> {
       return E::is_wanted(run) ? std::make_unique<E>(run) : nullptr;
-    });
+    };
   }
 };
 

@@ -5,7 +5,6 @@
 #include "sim/base/text.h"
 #include "sim/run/liveness/core.h"
 #include "sim/run/liveness/excuses.h"
-#include "sim/run/liveness/second_chance.h"
 
 namespace ballast {
 
@@ -86,8 +85,7 @@ std::vector<RunCheckInfo>& all_run_checks() {
 
 RegisterRunCheck::RegisterRunCheck(const RunCheckInfo& info) {
   std::vector<RunCheckInfo>& all = all_run_checks();
-  const auto is_later = [&](const RunCheckInfo& other) { return other.rank > info.rank; };
-  all.insert(std::find_if(all.begin(), all.end(), is_later), info);
+  all.insert(std::ranges::upper_bound(all, info.rank, {}, &RunCheckInfo::rank), info);
 }
 
 const RunCheckInfo* find_run_check(std::string_view name) {
@@ -103,7 +101,6 @@ std::vector<std::unique_ptr<RunCheck>> make_run_checks(const RunView& run) {
     if (info.make == nullptr) continue;
     if (auto check = info.make(run)) all.push_back(std::move(check));
   }
-  if (auto phase = make_second_chance(run)) all.push_back(std::move(phase));
   return all;
 }
 

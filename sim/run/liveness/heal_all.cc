@@ -120,10 +120,7 @@ class HealAllLiveness final : public RunCheck, public RunListener {
   bool has_verdict_ = false;
 };
 
+const RegisterRunCheck heal_all_check(liveness_check_info<HealAllLiveness, Heal::all>);
+
 }  // namespace
-
-std::unique_ptr<RunCheck> make_heal_all_liveness(const RunView& run) {
-  return std::make_unique<HealAllLiveness>(run);
-}
-
 }  // namespace ballast

@@ -18,7 +18,6 @@
 #include "sim/run/liveness/livelock.h"
 #include "sim/run/liveness/liveness.h"
 #include "sim/run/liveness/request_classes.h"
-#include "sim/run/liveness/second_chance.h"
 
 namespace ballast {
 namespace {
@@ -433,10 +432,7 @@ class CoreLiveness final : public RunCheck, public RunListener {
   std::optional<Time> unanswered_since_;  // This is empty if the latest request was answered.
 };
 
+const RegisterRunCheck heal_core_check(liveness_check_info<CoreLiveness, Heal::core>);
+
 }  // namespace
-
-std::unique_ptr<RunCheck> make_core_liveness(const RunView& run) {
-  return std::make_unique<CoreLiveness>(run);
-}
-
 }  // namespace ballast

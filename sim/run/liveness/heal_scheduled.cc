@@ -76,10 +76,8 @@ class ScheduledLiveness final : public RunCheck, public RunListener {
   bool has_verdict_ = false;
 };
 
+const RegisterRunCheck heal_scheduled_check(
+    liveness_check_info<ScheduledLiveness, Heal::scheduled>);
+
 }  // namespace
-
-std::unique_ptr<RunCheck> make_scheduled_liveness(const RunView& run) {
-  return std::make_unique<ScheduledLiveness>(run);
-}
-
 }  // namespace ballast

@@ -5,22 +5,12 @@
 namespace ballast {
 namespace {
 
-std::unique_ptr<RunCheck> make_liveness(const RunView& run) {
-  const CheckSpec& check = run.scenario.check;
-  if (check.heals(Heal::scheduled)) return make_scheduled_liveness(run);
-  if (check.heals(Heal::core)) return make_core_liveness(run);
-  if (check.heals(Heal::all)) return make_heal_all_liveness(run);
-  return nullptr;
-}
-
 // These set the unit in which the cost of waiting for recovery is measured: a multiple of the
 // events or bytes of the run before the wait. The fixed parts let a very short run wait too.
 constexpr std::uint64_t allowed_events_per_event = 20;
 constexpr std::uint64_t extra_allowed_events = 200'000;
 constexpr std::uint64_t allowed_bytes_per_byte = 10;
 constexpr std::uint64_t min_allowed_bytes = 4 << 20;
-
-const RegisterRunCheck liveness_check({Liveness::name, Liveness::doc, 30, &make_liveness});
 
 }  // namespace
 
@@ -53,6 +43,12 @@ Note weaker_liveness_note() {
 
 Duration liveness_limit(const Scenario& scenario) {
   return scenario.check.liveness->limit(inactivity_timeout_of(scenario));
+}
+
+bool has_starved_operation(const RunView& run) {
+  return std::ranges::any_of(run.observer.metrics().operations(), [](const auto& each) {
+    return each.second.invoked > 0 && each.second.ok == 0;
+  });
 }
 
 }  // namespace ballast

@@ -38,11 +38,18 @@ class WaitCost {
 // Tells the reader of a violation how a scenario demands less.
 Note weaker_liveness_note();
 
-// These REQUIRE that the scenario asks for the check.
+// REQUIRES that the scenario asks for the check.
 Duration liveness_limit(const Scenario& scenario);
-std::unique_ptr<RunCheck> make_scheduled_liveness(const RunView& run);
-std::unique_ptr<RunCheck> make_core_liveness(const RunView& run);
-std::unique_ptr<RunCheck> make_heal_all_liveness(const RunView& run);
+
+// Whether the clients have asked for some kind of operation that has never succeeded.
+bool has_starved_operation(const RunView& run);
+
+// Each way to heal registers this. A scenario chooses at most one of them.
+template <class Check, Heal Way>
+inline constexpr RunCheckInfo liveness_check_info{
+    Liveness::name, Liveness::doc, 30, [](const RunView& run) -> std::unique_ptr<RunCheck> {
+      return run.scenario.check.heals(Way) ? std::make_unique<Check>(run) : nullptr;
+    }};
 
 // The first attempt and the first answer among the operations that began after the healing.
 struct FirstAttemptAndAnswer {

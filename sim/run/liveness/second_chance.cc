@@ -1,7 +1,7 @@
-#include "sim/run/liveness/second_chance.h"
+// Tries an operation again that random faults have starved, in a run without the check `liveness`.
+#include <limits>
 
-#include <algorithm>
-
+#include "sim/run/liveness/core.h"
 #include "sim/run/liveness/liveness.h"
 
 namespace ballast {
@@ -30,14 +30,8 @@ class SecondChance final : public RunCheck {
   static constexpr std::uint64_t load_divisor = 8;
 };
 
-}  // namespace
-
-bool has_starved_operation(const RunView& run) {
-  return std::ranges::any_of(run.observer.metrics().operations(), [](const auto& each) {
-    return each.second.invoked > 0 && each.second.ok == 0;
-  });
-}
-
+// Returns a phase that heals everything and waits for such operations, or null if the run needs
+// none. The phase accuses nobody.
 std::unique_ptr<RunCheck> make_second_chance(const RunView& run) {
   const Scenario& scenario = run.scenario;
   if (!scenario.has_random_faults || scenario.check.liveness || scenario.client_count() == 0 ||
@@ -46,4 +40,9 @@ std::unique_ptr<RunCheck> make_second_chance(const RunView& run) {
   return std::make_unique<SecondChance>(run);
 }
 
+// This comes after all checks, which must find the faults as they were.
+const RegisterRunCheck second_chance_phase(
+    {{}, {}, std::numeric_limits<int>::max(), &make_second_chance});
+
+}  // namespace
 }  // namespace ballast
