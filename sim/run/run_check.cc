@@ -4,16 +4,9 @@
 
 #include "sim/base/text.h"
 #include "sim/run/liveness/core.h"
-#include "sim/run/liveness/excuses.h"
+#include "sim/run/usage.h"
 
 namespace ballast {
-
-bool RunCheck::is_excused(const MissedDeadline& missed, bool optional) {
-  const std::optional<Excuse> excuse = find_excuse(missed);
-  if (!excuse) return false;
-  doubt(excuse->state, excuse->why, optional && excuse->spares_optional_check);
-  return true;
-}
 
 void RunCheck::raise(std::string code, Sentence sentence, Time at, StallEvidence stall) {
   if (const std::string busy = overloaded_resource(run_.scenario, run_.world); !busy.empty())

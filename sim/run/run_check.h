@@ -82,7 +82,8 @@ class RunCheck {
 
  protected:
   // Returns true if the missed deadline may not be the nodes' fault, as under overload. It then
-  // records the reason as inconclusive, and the caller must not report a violation.
+  // records the reason as inconclusive, and the caller must not report a violation. The reasons,
+  // and this function, are in liveness/excuses.cc.
   bool is_excused(const MissedDeadline& missed, bool optional = false);
   // Reports a lack of progress that became a violation at `at`, and names any overloaded resource.
   // `code` is a stable name for the kind of failure, such as "no_answer".

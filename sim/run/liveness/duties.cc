@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/run/liveness/fault_model.h"
+#include "sim/run/liveness/excuses.h"
 #include "sim/run/liveness/liveness.h"
 #include "sim/run/round_trip.h"
 #include "sim/run/usage.h"
@@ -83,7 +83,7 @@ class BackgroundWorkWait {
     }
   }
 
-  const std::optional<Excuse>& why_unfinished() const { return excuse_; }
+  const std::optional<Claim>& unfinished_claim() const { return claim_; }
 
  private:
   struct UnfinishedDuty {
@@ -159,8 +159,8 @@ class BackgroundWorkWait {
     for (const UnfinishedDuty& each : unfinished_duties_) each.duty->undecided(code, why);
     if (unfinished_duties_.empty() || state == ClaimState::idle) return;
     const Sentence& owed = unfinished_duties_.front().remaining_work.sentence;
-    excuse_ = {state,
-               Note(code, formatted("{}, but {}", owed.brief(run_.scenario.node_names()), why))};
+    claim_ = {ClaimKind::check, std::string(Liveness::name), state,
+              Note(code, formatted("{}, but {}", owed.brief(run_.scenario.node_names()), why))};
   }
 
   void report_violation(const UnfinishedDuty& unfinished) const {
@@ -179,16 +179,16 @@ class BackgroundWorkWait {
   const WaitCost wait_cost_{run_.world};
   Healing healing_;
   std::vector<UnfinishedDuty> unfinished_duties_;
-  std::optional<Excuse> excuse_;
+  std::optional<Claim> claim_;
 };
 
 }  // namespace
 
-std::optional<Excuse> await_duties(const RunView& run, RunExtension& extension, Core core,
-                                   const std::vector<FaultTolerance*>& fault_tolerances) {
+std::optional<Claim> await_duties(const RunView& run, RunExtension& extension, Core core,
+                                  const std::vector<FaultTolerance*>& fault_tolerances) {
   BackgroundWorkWait wait(run, extension, std::move(core), fault_tolerances);
   wait.run();
-  return wait.why_unfinished();
+  return wait.unfinished_claim();
 }
 
 }  // namespace ballast

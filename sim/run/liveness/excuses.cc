@@ -4,6 +4,7 @@
 #include <set>
 
 #include "sim/base/escape.h"
+#include "sim/base/random.h"
 #include "sim/base/text.h"
 #include "sim/run/liveness/request_classes.h"
 
@@ -73,8 +74,11 @@ std::string still_downloading(const MissedDeadline& missed) {
 }
 
 std::string voters_lost(const MissedDeadline& missed) {
-  const bool may_lack_voter = has_unknown_voters(missed.run) && !missed.is_all_healed;
-  if (!may_lack_voter && has_quorums(*missed.core, missed.run.world, missed.run.observer.voters()))
+  const Core& core = *missed.core;
+  const bool may_lack_voter =
+      has_unknown_voters(missed.run) &&
+      core.nodes.size() + core.left_dead.size() != missed.run.world.node_count();
+  if (!may_lack_voter && has_quorums(core, missed.run.world, missed.run.observer.voters()))
     return {};
   return "the voters changed, and too few of them can start";
 }
@@ -115,9 +119,12 @@ std::string proxy_connections_held(const MissedDeadline& missed) {
       name = group.name;
     }
   }
-  if (proxies.empty() || counters.all_dropped() + counters.crashes == 0 ||
-      !answers_after_restart(missed.run.world, proxies, missed.awaited))
-    return {};
+  if (proxies.empty() || counters.all_dropped() + counters.crashes == 0) return {};
+  World copy = missed.run.world;
+  for (const NodeId node : proxies) copy.crash(node);
+  for (std::size_t i = enumerators(Obstacle{}).size(); i-- > 0;)
+    repair(static_cast<Obstacle>(i), copy);
+  if (!next_answer(std::move(copy), Time::max(), missed.awaited)) return {};
   return "lost requests may hold all connections of " + in_quotes(name) +
          ", because it waits for their answers; set its per_try_timeout to 10s or less";
 }
@@ -125,16 +132,25 @@ std::string proxy_connections_held(const MissedDeadline& missed) {
 // Continues a copy of the simulation with another seed, and returns the time until a client gets an
 // answer, if one does. A longer search mistakes fewer slow algorithms for stuck ones. External
 // programs get a shorter one, because each of their events costs as much as dozens of built-in
-// ones.
+// ones. A stall is a livelock only if chance does not end it.
+//
+// One long run with a new seed tries as many random timeouts as several short ones, and copies the
+// world only once. To be copied, an external program must repeat all its steps since it booted.
 std::optional<Duration> answer_by_chance(const MissedDeadline& missed) {
   // These lengths are multiples of the events of the run so far.
   constexpr std::uint64_t long_search = 50;
   constexpr std::uint64_t short_search = 6;
   constexpr std::uint64_t shortest_search = 1;
+  constexpr std::uint64_t max_events = 320'000;  // Five nodes can hold thousands of elections.
   std::uint64_t length =
       missed.run.scenario.all_have(Ability::cheap_experiments) ? long_search : short_search;
   if (missed.have_programs_spent_allowance) length = shortest_search;
-  return answer_with_another_seed(missed.run.world, length, missed.awaited);
+  const World& world = missed.run.world;
+  World copy = world;
+  copy.reseed(mix(world.seed()) + 1);
+  const std::uint64_t events = std::min(length * world.counters().events, max_events);
+  const std::optional<Time> at = next_answer(std::move(copy), Time::max(), missed.awaited, events);
+  return at ? std::optional(*at - world.now()) : std::nullopt;
 }
 
 // Returns a reason if the stall may be a streak of split votes: the nodes kept holding elections,
@@ -179,7 +195,10 @@ std::string unlucky_requests(const MissedDeadline& missed) {
 struct ExcuseRule {
   NoteCode code;
   std::string (*why)(const MissedDeadline&);
+  // The claim is starved if nothing was owed, and exempt if the plan of the run shows the reason.
+  // How the nodes have behaved can only leave it undecided.
   ClaimState state;
+  // The reason follows from a workload that ends, so with Liveness::optional the run can hold.
   bool spares_optional_check = false;
   bool needs_no_core = false;
 };
@@ -213,15 +232,39 @@ constexpr ExcuseRule excuse_rules[] = {
     {"unlucky_timeouts", unlucky_timeouts, ClaimState::undecided},
     {"unlucky_requests", unlucky_requests, ClaimState::undecided, /*spares_optional_check=*/true}};
 
+// A program can reach any other program, and a group that looks up its peers any group.
+bool may_talk_to(const NodeGroup& group, const NodeGroup& other) {
+  return group.has_member(other) || group.connects() || (group.program && other.program);
+}
+
+// Returns for each group whether messages may pass between it and the first, over any others.
+std::vector<bool> groups_connected_to(std::size_t first, const std::vector<NodeGroup>& groups) {
+  std::vector<bool> is_connected(groups.size());
+  is_connected[first] = true;
+  for (std::vector<std::size_t> open{first}; !open.empty();) {
+    const NodeGroup& reached = groups[open.back()];
+    open.pop_back();
+    for (std::size_t g = 0; g < groups.size(); ++g) {
+      if (is_connected[g] || !(may_talk_to(reached, groups[g]) || may_talk_to(groups[g], reached)))
+        continue;
+      is_connected[g] = true;
+      open.push_back(g);
+    }
+  }
+  return is_connected;
+}
+
 }  // namespace
 
-std::optional<Excuse> find_excuse(const MissedDeadline& missed) {
+bool RunCheck::is_excused(const MissedDeadline& missed, bool optional) {
   for (const ExcuseRule& rule : excuse_rules) {
     if (missed.core == nullptr && !rule.needs_no_core) continue;
-    if (std::string why = rule.why(missed); !why.empty())
-      return Excuse{rule.state, Note(rule.code, std::move(why)), rule.spares_optional_check};
+    std::string why = rule.why(missed);
+    if (why.empty()) continue;
+    doubt(rule.state, Note(rule.code, std::move(why)), optional && rule.spares_optional_check);
+    return true;
   }
-  return std::nullopt;
+  return false;
 }
 
 bool is_quorum_guessed(const RunView& run, const Core& core) {
@@ -270,6 +313,33 @@ std::string why_voters_may_be_gone(const RunView& run, std::size_t group) {
     });
   }
   return voters.can_go_on(usable) ? "" : formatted("too few voters of {} have joined it", name);
+}
+
+std::optional<Note> fault_outside_model_of(NodeId node, const RunView& run) {
+  if (!run.injector.has_left_fault_model()) return std::nullopt;
+  const Scenario& scenario = run.scenario;
+  const auto group_of = [&](NodeId each) {
+    return each.value <= scenario.server_count() ? run.observer.group_of(each)
+                                                 : run.index_of(scenario.workload_target());
+  };
+  const std::vector<bool> is_concerned = groups_connected_to(group_of(node), scenario.groups);
+  for (FaultRecord each : run.injector.history()) {
+    if (!each.outside_model) continue;
+    // A fault of links without selectors hits them all.
+    std::vector<NodeId> hit;
+    for_each_selector(each.fault.action, [&](const Selector& selector) {
+      std::ranges::copy(nodes_of(selector), std::back_inserter(hit));
+    });
+    if (!hit.empty() &&
+        std::ranges::none_of(hit, [&](NodeId one) { return is_concerned[group_of(one)]; }))
+      continue;
+    return Note("outside_fault_model",
+                formatted("the nodes owe no progress after the fault {} at {}, which their fault "
+                          "model does not allow",
+                          in_quotes(name_of(each.fault.action)), each.fault.at))
+        .with("fault", name_of(each.fault.action));
+  }
+  return std::nullopt;
 }
 
 }  // namespace ballast

@@ -14,8 +14,6 @@ namespace ballast {
 // What a check knows when the clients have not got their answers in time.
 struct MissedDeadline {
   const RunView& run;
-  // Whether every node that a quorum could need is running and connected.
-  bool is_all_healed = false;
 
   // The remaining members are set only if the check has healed a chosen quorum, which is `core`.
   const Core* core = nullptr;
@@ -35,19 +33,6 @@ struct MissedDeadline {
   bool have_programs_spent_allowance = false;
 };
 
-struct Excuse {
-  // The claim is starved if nothing was owed, and exempt if the plan of the run shows the reason.
-  // How the nodes have behaved can only leave it undecided.
-  ClaimState state = ClaimState::undecided;
-  Note why;
-  // The reason follows from a workload that ends, so with Liveness::optional the run can hold.
-  bool spares_optional_check = false;
-};
-
-// Returns the first reason why the missed deadline may not be the nodes' fault. If there is none,
-// the caller reports a violation.
-std::optional<Excuse> find_excuse(const MissedDeadline& missed);
-
 // Whether a group that does not state its voters has members outside the core. A server may keep
 // some nodes as learners, as Vault does at first, so the healed majority may be no quorum.
 bool is_quorum_guessed(const RunView& run, const Core& core);
@@ -61,5 +46,12 @@ bool has_unknown_voters(const RunView& run);
 // Returns why this group of real servers may lack a quorum even if all its nodes run, or else an
 // empty string.
 std::string why_voters_may_be_gone(const RunView& run, std::size_t group);
+
+// No system owes progress after it has lost more than its fault model allows, as when a disk has
+// lied about a sync. That concerns only the nodes that depend on the damaged one.
+//
+// Names a fault outside the fault model that has hit the group of this node, or a group that it may
+// rely on. Clients rely on the workload's target.
+std::optional<Note> fault_outside_model_of(NodeId node, const RunView& run);
 
 }  // namespace ballast

@@ -3,7 +3,6 @@
 #include "sim/base/text.h"
 #include "sim/run/liveness/core.h"
 #include "sim/run/liveness/excuses.h"
-#include "sim/run/liveness/fault_model.h"
 #include "sim/run/liveness/liveness.h"
 #include "sim/run/liveness/request_classes.h"
 
@@ -91,7 +90,7 @@ class HealAllLiveness final : public RunCheck, public RunListener {
     if (has_recovered && !stuck) return;
     has_verdict_ = false;
     if (const std::optional<Note> why = why_not_healed()) return waive(*why);
-    if (is_excused({.run = run_, .is_all_healed = true})) return;
+    if (is_excused({run_})) return;
     has_verdict_ = true;
     StallEvidence evidence = observe_stall(run_.world, from);
     evidence.faults_ended_at = healed;

@@ -14,7 +14,6 @@
 #include "sim/run/liveness/core.h"
 #include "sim/run/liveness/duties.h"
 #include "sim/run/liveness/excuses.h"
-#include "sim/run/liveness/fault_model.h"
 #include "sim/run/liveness/livelock.h"
 #include "sim/run/liveness/liveness.h"
 #include "sim/run/liveness/request_classes.h"
@@ -133,8 +132,8 @@ class CoreLiveness final : public RunCheck, public RunListener {
       heal(core_.nodes, server_count_, /*may_unhealed_disrupt=*/false, *world_);
       reduce_load();
     }
-    if (const auto excuse = await_duties(run_, extension, core_, fault_tolerances_))
-      doubt(excuse->state, excuse->why);
+    if (const auto claim = await_duties(run_, extension, core_, fault_tolerances_))
+      doubt(claim->state, *claim->why);
   }
 
   void finish() override {
@@ -354,7 +353,6 @@ class CoreLiveness final : public RunCheck, public RunListener {
     const std::uint64_t candidacies =
         run_.observer.stated(candidacy_facts_) - candidacies_at_last_progress_;
     return {.run = run_,
-            .is_all_healed = core_.nodes.size() + core_.left_dead.size() == run_.world.node_count(),
             .core = &core_,
             .usage_at_healing = usage_at_healing_,
             .time_without_answer = deadline.time_without_answer(),

@@ -5,7 +5,6 @@
 
 #include "sim/base/text.h"
 #include "sim/run/liveness/excuses.h"
-#include "sim/run/liveness/fault_model.h"
 #include "sim/run/liveness/liveness.h"
 #include "sim/run/liveness/request_classes.h"
 
@@ -53,7 +52,7 @@ class ScheduledLiveness final : public RunCheck, public RunListener {
     if (const auto why = fault_outside_model_of({run_.world.node_count()}, run_))
       return waive(*why);
     if (const std::optional<Note> why = why_not_healed()) return waive(*why);
-    if (is_excused({.run = run_, .is_all_healed = true})) return;
+    if (is_excused({run_})) return;
     if (std::exchange(has_verdict_, true)) {
       return raise("class_unanswered",
                    Sentence("the last fault ended at {}, but {}", *healed,

@@ -1,10 +1,7 @@
 #include "sim/run/liveness/stall.h"
 
-#include <algorithm>
 #include <utility>
 #include <variant>
-
-#include "sim/base/random.h"
 
 namespace ballast {
 namespace {
@@ -112,27 +109,6 @@ AwaitedAnswer awaited_answer(const RequestClasses& classes, const RequestClass* 
       awaited.open.insert(op.request);
   });
   return awaited;
-}
-
-// One long run with a new seed tries as many random timeouts as several short ones, and copies the
-// world only once. To be copied, an external program must repeat all its steps since it booted.
-std::optional<Duration> answer_with_another_seed(const World& world, std::uint64_t event_multiple,
-                                                 const AwaitedAnswer& awaited) {
-  constexpr std::uint64_t max_events = 320'000;  // Five nodes can hold thousands of elections.
-  World copy = world;
-  copy.reseed(mix(world.seed()) + 1);
-  const std::uint64_t events = std::min(event_multiple * world.counters().events, max_events);
-  const std::optional<Time> at = next_answer(std::move(copy), Time::max(), awaited, events);
-  if (!at) return std::nullopt;
-  return *at - world.now();
-}
-
-bool answers_after_restart(World world, const std::vector<NodeId>& nodes,
-                           const AwaitedAnswer& awaited) {
-  for (const NodeId node : nodes) world.crash(node);
-  for (std::size_t i = enumerators(Obstacle{}).size(); i-- > 0;)
-    repair(static_cast<Obstacle>(i), world);
-  return next_answer(std::move(world), Time::max(), awaited).has_value();
 }
 
 }  // namespace ballast

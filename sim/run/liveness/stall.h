@@ -84,15 +84,4 @@ std::optional<Time> next_answer(World world, Time end, const AwaitedAnswer& awai
 // Ends all faults of this kind, and returns whether there were any.
 bool repair(Obstacle obstacle, World& world);
 
-// Continues a copy of the world with another seed, for a multiple of the events of the run so far,
-// and returns the time until a client gets an answer. A stall is a livelock only if chance does not
-// end it.
-std::optional<Duration> answer_with_another_seed(const World& world, std::uint64_t event_multiple,
-                                                 const AwaitedAnswer& awaited = {});
-
-// Whether a client gets an answer in a copy of the world without faults, in which these nodes
-// restart.
-bool answers_after_restart(World world, const std::vector<NodeId>& nodes,
-                           const AwaitedAnswer& awaited);
-
 }  // namespace ballast

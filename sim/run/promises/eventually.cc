@@ -11,7 +11,6 @@
 #include "sim/base/text.h"
 #include "sim/run/liveness/core.h"
 #include "sim/run/liveness/excuses.h"
-#include "sim/run/liveness/fault_model.h"
 #include "sim/run/promises/event_check.h"
 #include "sim/scenario/offered_load.h"
 
@@ -136,8 +135,7 @@ class EventuallyCheck final : public EventRunCheck {
   void judge_missed_deadline(const Entry& entry) {
     const World& world = run_.world;
     if (const std::optional<Note> why = why_not_healed()) return waive(*why);
-    if (run_.scenario.client_count() > 0 && is_excused({.run = run_, .is_all_healed = true}))
-      return;
+    if (run_.scenario.client_count() > 0 && is_excused({run_})) return;
     const Eventually& spec = entry.spec;
     const auto& [key, opened] = *std::ranges::min_element(
         entry.open, {}, [](const auto& each) { return each.second.event; });
