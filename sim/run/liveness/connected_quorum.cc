@@ -13,16 +13,12 @@ bool are_connected(NodeId a, NodeId b, const Network& network) {
   return !network.is_cut(a, b) && !network.is_cut(b, a);
 }
 
-bool has_quorums(const std::vector<NodeId>& nodes, std::span<const Voters> voters) {
-  return std::all_of(voters.begin(), voters.end(),
-                     [&](const Voters& group) { return group.can_go_on(nodes); });
-}
-
 // Searches by backtracking for fully connected quorums among the nodes. The first `fixed_count` of
 // them are fixed, and connected to all others.
 bool contains_connected_quorums(std::vector<NodeId> nodes, std::size_t fixed_count,
                                 std::span<const Voters> voters, const Network& network) {
-  if (!has_quorums(nodes, voters)) return false;
+  if (!std::ranges::all_of(voters, [&](const Voters& group) { return group.can_go_on(nodes); }))
+    return false;
   for (; fixed_count < nodes.size(); ++fixed_count) {
     const NodeId next = nodes[fixed_count];
     const auto is_disconnected = [&](NodeId other) {

@@ -42,9 +42,8 @@ std::optional<Note> why_no_core(const NodeGroup& group, const std::vector<NodeId
         .with("nodes", startable.size());
   }
   if (has_quorum_with_state(startable, world, voters)) return {};
-  const auto nodes_with_state = std::count_if(startable.begin(), startable.end(), [&](NodeId node) {
-    return world.process(node).remembers();
-  });
+  const auto nodes_with_state = std::ranges::count_if(
+      startable, [&](NodeId node) { return world.process(node).remembers(); });
   return Note("too_few_kept_state", formatted("only {} of the {} nodes of \"{}\" have kept their "
                                               "state: too few to recover the others",
                                               nodes_with_state, group.count, group.name))
@@ -91,8 +90,8 @@ bool is_loss_tolerated(NodeId lost, std::vector<NodeId> core,
                        const std::vector<FaultTolerance*>& fault_tolerances) {
   std::erase(core, lost);
   const Healing rest{std::move(core)};
-  return std::any_of(fault_tolerances.begin(), fault_tolerances.end(),
-                     [&](const FaultTolerance* store) { return store->survives(lost, rest); });
+  return std::ranges::any_of(
+      fault_tolerances, [&](const FaultTolerance* store) { return store->survives(lost, rest); });
 }
 
 // Heals the links between these nodes, and each hop of their original routes. A detour would not

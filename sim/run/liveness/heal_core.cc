@@ -30,7 +30,7 @@ bool may_unhealed_nodes_disrupt(const Scenario& scenario) {
     case OutsideCore::automatic:
       break;
   }
-  return std::all_of(scenario.groups.begin(), scenario.groups.end(), [](const NodeGroup& group) {
+  return std::ranges::all_of(scenario.groups, [](const NodeGroup& group) {
     return group.traits().tolerates_disruptive_servers;
   });
 }

@@ -2,8 +2,8 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
+#include <set>
 
 #include "sim/base/sentence.h"
 #include "sim/kernel/world.h"
@@ -22,7 +22,7 @@ class LivelockDetector {
 
  private:
   static constexpr std::size_t max_states_kept = 1 << 16;
-  std::map<std::uint64_t, std::uint64_t> visits_by_state_;
+  std::set<std::uint64_t> states_;  // These are the digests of the different states.
   std::uint64_t last_state_digest_ = 0;
   std::uint64_t state_changes_ = 0;
   std::uint64_t events_per_sample_ = 1;

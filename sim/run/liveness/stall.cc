@@ -27,33 +27,6 @@ class AnswerWatch final : public Observer {
   bool has_answer_ = false;
 };
 
-// Returns whether there was anything to repair. Lifting a condition may create no event.
-bool repair_node(Obstacle obstacle, NodeId node, World& world) {
-  const EventId before = world.last_event();
-  bool lifted = false;
-  switch (obstacle) {
-    case Obstacle::crash:
-      world.restart(node);
-      break;
-    case Obstacle::pause:
-      while (world.is_paused(node)) world.resume(node);
-      break;
-    case Obstacle::disk:
-    case Obstacle::timing:
-    case Obstacle::errors:
-      for (const ActiveCondition& each : world.conditions(node)) {
-        if (obstacle_of(each.what) != obstacle) continue;
-        world.lift(each.id);
-        lifted = true;
-      }
-      break;
-    case Obstacle::cut:
-    case Obstacle::link:
-      break;
-  }
-  return lifted || world.last_event() != before;
-}
-
 }  // namespace
 
 bool repair(Obstacle obstacle, World& world) {
@@ -63,11 +36,19 @@ bool repair(Obstacle obstacle, World& world) {
       link_faults.push_back(fault.id);
   }
   for (const LinkFaultId fault : link_faults) world.lift(fault);
-  bool has_repaired = !link_faults.empty();
-  for (std::uint32_t node = 1; node <= world.node_count(); ++node) {
-    has_repaired = repair_node(obstacle, {node}, world) || has_repaired;
+  // Lifting a condition may create no event.
+  bool has_lifted = !link_faults.empty();
+  const EventId before = world.last_event();
+  for (NodeId node{1}; node.value <= world.node_count(); node = node.next()) {
+    if (obstacle == Obstacle::crash) world.restart(node);
+    while (obstacle == Obstacle::pause && world.is_paused(node)) world.resume(node);
+    for (const ActiveCondition& each : world.conditions(node)) {
+      if (obstacle_of(each.what) != obstacle) continue;
+      world.lift(each.id);
+      has_lifted = true;
+    }
   }
-  return has_repaired;
+  return has_lifted || world.last_event() != before;
 }
 
 std::optional<Time> next_answer(World world, Time end, const AwaitedAnswer& awaited,
