@@ -7,11 +7,10 @@
 #include "sim/base/text.h"
 #include "sim/base/work_meter.h"
 #include "sim/run/explainer.h"
-#include "sim/run/idle_faults.h"
+#include "sim/run/fault_reports.h"
 #include "sim/run/metrics/absent_clients.h"
 #include "sim/run/metrics/measurement.h"
 #include "sim/run/operator_commands.h"
-#include "sim/run/planned_restarts.h"
 #include "sim/run/prefix.h"
 #include "sim/run/program_notes.h"
 #include "sim/run/run_check.h"
@@ -23,38 +22,6 @@
 
 namespace ballast {
 namespace {
-
-// Notes a fault whose `until` event never came. Otherwise a misspelt message or timer would
-// silently turn a short fault into a permanent one.
-Report report_unmet_end_trigger(const RunView& run) {
-  Report report;
-  for (const FaultRecord& each : run.injector.history()) {
-    if (!each.awaits_until || each.fault.optional || run.status.is_stopped) continue;
-    report.notes.push_back(
-        {"until_never_came",
-         formatted("the \"until\" of the fault {} at {} never came",
-                   in_quotes(name_of(each.fault.action)), to_text(each.fault.at))});
-    break;
-  }
-  return report;
-}
-
-Report report_fault_outside_model(const RunView& run) {
-  Report report;
-  for (const FaultRecord& each : run.injector.history()) {
-    if (!each.outside_model) continue;
-    const bool is_promised =
-        each.fault.action.is<BitRot>() && run.scenario.any_has(Ability::damaged_files);
-    report.notes.push_back(
-        {"outside_fault_model",
-         formatted("the fault \"{}\" at {} {}", name_of(each.fault.action), to_text(each.fault.at),
-                   is_promised ? "may make a server refuse to run"
-                               : "left the fault model, so a violation of safety shows what the "
-                                 "algorithm relies on")});
-    break;
-  }
-  return report;
-}
 
 struct RequestList final : RunListener {
   void line(const HistoryLine& line) override {
@@ -84,7 +51,7 @@ class Runner final : public RunExtension {
     if (has_slow_nodes_) observer_.listen(request_list_);
     if (options.is_recorded()) observer_.listen(sampler_);
     if (operator_commands_.is_wanted()) observer_.listen(operator_commands_);
-    if (idle_faults_.is_wanted()) duration_listeners_.push_back(&idle_faults_);
+    if (fault_reports_.seeks_idle_faults()) duration_listeners_.push_back(&fault_reports_);
     for (const auto& explainer : explainers_) {
       if (auto* listener = dynamic_cast<RunListener*>(explainer.get()))
         duration_listeners_.push_back(listener);
@@ -332,15 +299,13 @@ class Runner final : public RunExtension {
     const auto measure = [&] { report_.add(measurement_.end_duration()); };
     if (!run_phase(measure)) measure();  // A run that has stopped is measured without a copy.
     for (const auto& explainer : explainers_) explainer->end_duration(measurement_.measured_run());
-    report_.add(idle_faults_.end_duration());
     if (!status_.is_stopped && !status_.duration_ended_at &&
         scenario_.length() < scenario_.duration)
       stop_at_cutoff();
     for (const AbsentClients& each : absent_clients_)
       why_bounds_are_open_.push_back(status_.is_cut_short ? cut_short_at(world_.now())
                                                           : each.why_blind());
-    report_.add(report_fault_outside_model(view()));
-    report_.add(planned_restarts_.end_duration());
+    report_.add(fault_reports_.end_duration());
     operator_commands_.end_duration();
     // Asking for lost_writes must not add thousands of reads to the other figures.
     if (scenario_.final_reads() && !scenario_.workload->has_final_reads_within_duration())
@@ -399,8 +364,7 @@ class Runner final : public RunExtension {
       check->sum_up();
       report_.add(check->take_report());
     }
-    report_.add(report_unmet_end_trigger(view()));
-    report_.add(planned_restarts_.report());
+    report_.add(fault_reports_.end_run());
 
     RunOutcome outcome = counts_of(view());
     operator_commands_.annotate(outcome.faults);
@@ -411,7 +375,7 @@ class Runner final : public RunExtension {
     outcome.service = measurement_.service_report();
     if (const SteadyState* statistics = measurement_.statistics())
       outcome.statistics = statistics->report();
-    outcome.idle_faults = idle_faults_.count();
+    outcome.idle_faults = fault_reports_.idle_count();
     outcome.prefixes = prefix_hasher_.take();
     if (!outcome.violations.empty()) outcome.requests = std::move(request_list_.all);
     explain(outcome);
@@ -442,10 +406,9 @@ class Runner final : public RunExtension {
   PrefixHasher prefix_hasher_;
   std::vector<std::unique_ptr<RunCheck>> checks_;
   std::vector<RunCheck*> per_event_checks_;
-  PlannedRestarts planned_restarts_{view()};
   OperatorCommands operator_commands_{view()};
   ProgramLogReader program_logs_{view()};
-  IdleFaults idle_faults_{view()};
+  FaultReports fault_reports_{view()};
   RequestList request_list_;
   std::vector<AbsentClients> absent_clients_ = AbsentClients::for_bounds(view());
   std::vector<std::unique_ptr<Explainer>> explainers_ = make_explainers(view());
