@@ -1,9 +1,65 @@
-// The parts of run.h that work on a finished outcome.
+// Fills in the counts of an outcome, and has the parts of run.h that work on a finished one.
 #include <algorithm>
 
-#include "sim/run/run.h"
+#include "sim/run/run_view.h"
 
 namespace ballast {
+namespace {
+
+// Two groups of real servers may have the same name, but each has goals of its own.
+std::uint64_t times_reached(const AlgorithmInfo& algorithm, std::size_t goal, const RunView& run) {
+  std::uint64_t count = 0;
+  for (const NodeGroup& group : run.scenario.groups) {
+    if (group.algorithm != &algorithm) continue;
+    for (const NodeId node : run.nodes_in(group)) {
+      const auto& reached = run.world.machine(node).goals_reached;
+      if (!reached.empty()) count += reached[goal];
+    }
+  }
+  return count;
+}
+
+std::vector<GoalTally> count_goals(const RunView& run) {
+  const Scenario& scenario = run.scenario;
+  std::vector<GoalTally> all;
+  std::vector<const AlgorithmInfo*> seen;
+  const std::vector<Operation> workload_operations =
+      scenario.workload ? operations_of(*scenario.workload) : std::vector<Operation>{};
+  for (const NodeGroup& group : scenario.groups) {
+    if (std::ranges::contains(seen, group.algorithm)) continue;
+    seen.push_back(group.algorithm);
+    const bool gets_workload = std::ranges::any_of(scenario.groups, [&](const NodeGroup& other) {
+      return other.algorithm == group.algorithm && scenario.gets_workload(other);
+    });
+    // The few requests of a script, or of a workload that stops, cannot reach every goal.
+    const bool demanded = !scenario.workload || (gets_workload && !scenario.workload->is_finite());
+    const AlgorithmConfig& options = group.algorithm->options(group.config);
+    for (std::size_t goal = 0; goal < group.algorithm->goals.size(); ++goal) {
+      const GoalInfo& info = group.algorithm->goals[goal];
+      const bool lacks_operation =
+          gets_workload && info.needs && !std::ranges::contains(workload_operations, *info.needs);
+      all.push_back({group.algorithm->name, info.name, times_reached(*group.algorithm, goal, run),
+                     options.can_reach(goal) && !lacks_operation, demanded, info.if_idle});
+    }
+  }
+  return all;
+}
+
+}  // namespace
+
+RunOutcome counts_of(const RunView& run) {
+  RunOutcome outcome;
+  outcome.workload_start = run.simulation.workload_start;
+  outcome.ended = run.world.now();
+  outcome.cut_short = run.status.is_cut_short;
+  outcome.counters = run.world.counters();
+  outcome.operations = run.observer.operation_counts();
+  outcome.activity = {run.observer.leaders(), run.observer.stated(facts<Campaigned>()),
+                      run.observer.decisions(), run.observer.stated(facts<Routed>())};
+  outcome.faults = run.injector.history();
+  outcome.goals = count_goals(run);
+  return outcome;
+}
 
 std::optional<Time> ServerActivity::leader_since() const {
   const Time since = leaders.in_office_since();

@@ -14,11 +14,11 @@
 #include "sim/run/prefix.h"
 #include "sim/run/program_notes.h"
 #include "sim/run/run_check.h"
+#include "sim/run/run_claims.h"
 #include "sim/run/safety/request_deduplicator.h"
 #include "sim/run/sampler.h"
 #include "sim/run/simulation.h"
 #include "sim/run/usage.h"
-#include "sim/run/verdict.h"
 
 namespace ballast {
 namespace {

@@ -4,6 +4,9 @@
 #include <utility>
 
 #include "sim/base/text.h"
+#include "sim/run/liveness/liveness.h"
+#include "sim/run/work.h"
+#include "sim/scenario/notes.h"
 
 namespace ballast {
 namespace {
@@ -63,8 +66,8 @@ bool is_expected_violation(const Violation& violation, const ExpectSpec& expect)
          (is_of_assertion(violation) && expect.assertion() == violation.promise);
 }
 
-}  // namespace
-
+// The outcome needs its counts, violations and checks. A claim of the scenario that nobody has
+// settled stays open.
 std::vector<Claim> claims_of(const RunView& run, const RunOutcome& outcome,
                              const std::vector<Claim>& reported) {
   std::vector<Claim> claims;
@@ -89,13 +92,8 @@ std::vector<Claim> claims_of(const RunView& run, const RunOutcome& outcome,
   return claims;
 }
 
-bool is_as_expected(const Scenario& scenario, Verdict verdict,
-                    const std::vector<Violation>& violations) {
-  return !scenario.expect ||
-         (verdict == scenario.expect->verdict &&
-          (violations.empty() || is_expected_violation(violations.front(), *scenario.expect)));
-}
-
+// Compares the outcome's verdict and claims with what the scenario or the caller expects. Marks the
+// claims that end as expected, and adds the expectation as a claim of its own.
 void apply_expectation(const RunView& run, RunOutcome& outcome) {
   Expectation& expectation = outcome.expectation;
   const bool wants_any_violation = run.demands.expects_violation;
@@ -120,6 +118,67 @@ void apply_expectation(const RunView& run, RunOutcome& outcome) {
                                                   outcome.verdict, *expectation.verdict));
   }
   outcome.claims.push_back(std::move(claim));
+}
+
+// An unfired fault or a missing leader explains more than the metric that it leaves unobserved, and
+// that more than a lack of work.
+void add_bounds(std::vector<Claim> bounds, Report& report) {
+  const bool is_explained = report.has_claim(ClaimState::undecided);
+  report.claims.insert(is_explained ? report.claims.end() : report.claims.begin(), bounds.begin(),
+                       bounds.end());
+}
+
+// A claim that nobody has settled is mostly a consequence, so it counts only as the sole reason.
+std::vector<Note> reasons_of(const std::vector<Claim>& reported, const std::vector<Claim>& all) {
+  std::vector<Note> reasons;
+  for (const Claim& each : std::ranges::any_of(reported, &Claim::is_open) ? reported : all) {
+    if (each.is_open() && std::ranges::count(reasons, *each.why) == 0) reasons.push_back(*each.why);
+  }
+  return reasons;
+}
+
+// Violations are part of the fingerprint; the choice of checks is not.
+std::uint64_t fingerprint_of(const World& world, const std::vector<Violation>& violations) {
+  Fingerprint whole;
+  whole.fold(world.fingerprint());
+  for (const Violation& violation : violations) fold(whole, violation.property);
+  return whole.value();
+}
+
+}  // namespace
+
+bool is_as_expected(const Scenario& scenario, Verdict verdict,
+                    const std::vector<Violation>& violations) {
+  return !scenario.expect ||
+         (verdict == scenario.expect->verdict &&
+          (violations.empty() || is_expected_violation(violations.front(), *scenario.expect)));
+}
+
+RunOutcome with_verdict(const RunView& run, RunOutcome outcome, Report report,
+                        MeasuredBounds bounds) {
+  outcome.checks = std::move(report.checks);
+  outcome.healing = std::move(report.healing);
+  outcome.fingerprint = fingerprint_of(run.world, outcome.violations);
+  report.add(find_lack_of_work(run, outcome, report));
+  add_bounds(judge_bounds(run, outcome, bounds), report);
+  outcome.claims = claims_of(run, outcome, report.claims);
+  outcome.verdict = verdict_of_all(outcome.claims);
+  outcome.reasons = reasons_of(report.claims, outcome.claims);
+  Expectation& expectation = outcome.expectation;
+  expectation.values = std::move(bounds.values);
+  for (const Claim& each : outcome.claims) {
+    if (each.kind == ClaimKind::bound && each.state == ClaimState::broken)
+      expectation.missed.push_back(*each.why);
+  }
+  apply_expectation(run, outcome);
+  if (!(expectation.verdict && expectation.as_expected) &&
+      std::ranges::count(outcome.violations, Liveness::name, &Violation::property) > 0)
+    report.notes.push_back(weaker_liveness_note());
+  outcome.findings = std::move(report.findings);
+  std::ranges::move(outcome.notes, std::back_inserter(report.notes));
+  outcome.notes = notes_of(run.scenario);
+  std::ranges::move(report.notes, std::back_inserter(outcome.notes));
+  return outcome;
 }
 
 }  // namespace ballast

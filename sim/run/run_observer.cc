@@ -157,8 +157,6 @@ OccurrenceMask RunObserver::wants() const {
   } else if (kind.executes_command) {
     highest_slot_by_group_[group] =
         std::max(highest_slot_by_group_[group], ++executed_by_node_[seen.node.value]);
-  } else if (seen.fact->is<Routed>()) {
-    ++routed_requests_;
   } else if (const auto* answer = seen.fact->get_if<CommandAnswered>()) {
     if (voters_[group_of(answer->sent_to)].hear(*answer)) see_new_voters();
   } else if (membership_facts_.contains(kind) && voters_[group].hear(heard)) {
@@ -366,10 +364,6 @@ OperationCounts RunObserver::operation_counts() const {
           .abandoned = abandoned_requests_,
           .open = history_.open_count(),
           .by_kind = metrics_.operations()};
-}
-
-ServerActivity RunObserver::activity() const {
-  return {leaders(), stated(facts<Campaigned>()), decisions(), routed_requests_};
 }
 
 }  // namespace ballast

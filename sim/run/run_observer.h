@@ -59,7 +59,6 @@ class RunObserver final : public Observer {
   // Reports the violations, and how much each check of facts has judged.
   Report report() const;
   OperationCounts operation_counts() const;
-  ServerActivity activity() const;
 
   Checks& checks() { return checks_; }
   const Checks& checks() const { return checks_; }
@@ -148,7 +147,6 @@ class RunObserver final : public Observer {
   // incarnation.
   std::vector<std::uint64_t> executed_by_node_;
   std::uint64_t abandoned_requests_ = 0;
-  std::uint64_t routed_requests_ = 0;
 };
 
 }  // namespace ballast

@@ -43,4 +43,7 @@ struct RunView {
   }
 };
 
+// Returns the members of the outcome that only count what has happened.
+RunOutcome counts_of(const RunView& run);
+
 }  // namespace ballast
