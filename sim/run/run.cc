@@ -312,7 +312,9 @@ class Runner final : public RunExtension {
       metered_ = read_meters();
   }
 
-  MetricValues read_meters() { return observer_.measure(world_.now(), world_.last_event()); }
+  MetricValues read_meters() {
+    return observer_.checks().measure(world_.now(), world_.last_event());
+  }
 
   void run_later_phases() {
     for (const auto& check : checks_) {

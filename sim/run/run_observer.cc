@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <functional>
 #include <utility>
 
 #include "sim/fault/following.h"
@@ -51,11 +52,12 @@ std::span<const MeterInfo> wanted_meters(const RunOptions& options) {
 }  // namespace
 
 RunObserver::RunObserver(const Scenario& scenario, const RunDemands& demands,
-                         const RunOptions& options, FaultInjector& injector)
+                         const RunOptions& options, FaultInjector& injector, WorkloadDriver* driver)
     : scenario_(scenario),
       recorder_(options.recorder),
       judges_objectives_(demands.judges_objectives),
       injector_(injector),
+      driver_(driver),
       checks_(scenario.node_groups(), scenario.groups.size(), wanted_checks(scenario, demands),
               wanted_meters(options)),
       history_(demands.checks && needs_history(scenario)),
@@ -76,9 +78,11 @@ RunObserver::RunObserver(const Scenario& scenario, const RunDemands& demands,
   executed_by_node_.resize(group_of_.size());
 }
 
-RunObserver::RunObserver(const RunObserver& original, FaultInjector& injector)
+RunObserver::RunObserver(const RunObserver& original, FaultInjector& injector,
+                         WorkloadDriver* driver)
     : scenario_(original.scenario_),
       injector_(injector),
+      driver_(driver),
       checks_(scenario_.node_groups(), scenario_.groups.size(), /*wanted=*/{}),
       history_(original.history_.without_kept_operations()),
       metrics_(original.metrics_),
@@ -327,9 +331,7 @@ std::uint64_t RunObserver::bytes_held() const {
 }
 
 std::uint64_t RunObserver::decisions() const {
-  std::uint64_t total = 0;
-  for (const std::uint64_t slots : highest_slot_by_group_) total += slots;
-  return total;
+  return std::ranges::fold_left(highest_slot_by_group_, std::uint64_t{0}, std::plus{});
 }
 
 Report RunObserver::report() const {

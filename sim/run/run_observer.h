@@ -19,9 +19,9 @@ namespace ballast {
 class RunObserver final : public Observer {
  public:
   RunObserver(const Scenario& scenario, const RunDemands& demands, const RunOptions& options,
-              FaultInjector& injector);
+              FaultInjector& injector, WorkloadDriver* driver);
   // Makes the observer of a copy of the run; see Simulation.
-  RunObserver(const RunObserver& original, FaultInjector& injector);
+  RunObserver(const RunObserver& original, FaultInjector& injector, WorkloadDriver* driver);
   RunObserver(const RunObserver&) = delete;
 
   OccurrenceMask wants() const override;
@@ -42,7 +42,6 @@ class RunObserver final : public Observer {
   // Call listen() before the world boots. The listener must outlive this object, or stop first.
   void listen(RunListener& listener);
   void stop_listening(const RunListener* listener);
-  void inform(WorkloadDriver* driver) { driver_ = driver; }
 
   // Updates who leads, and verifies that the nodes' state matches what they have reported. Call
   // this after each event and after faults have acted.
@@ -53,7 +52,6 @@ class RunObserver final : public Observer {
   void update_leaders(const World& world) {
     if (leader_feed_.update(world)) injector_.see_new_roles(world);
   }
-  MetricValues measure(Time ended, EventId last) { return checks_.measure(ended, last); }
   // Finishes the safety checks and frees them: judging a long history needs as much memory again.
   void finish(Time at, EventId last, bool cut_short);
   // Reports the violations, and how much each check of facts has judged.
@@ -109,6 +107,7 @@ class RunObserver final : public Observer {
   Recorder* recorder_ = nullptr;
   bool judges_objectives_ = false;
   FaultInjector& injector_;
+  WorkloadDriver* driver_;  // This may be null.
   Checks checks_;
   // These nodes have booted or reported something since their state was last compared with their
   // reports. There is usually at most one, so the latest is kept outside the vector.
@@ -122,7 +121,6 @@ class RunObserver final : public Observer {
   std::array<std::vector<RunListener*>, 8 * sizeof(OccurrenceMask)> listeners_;
   FactSet subscribed_facts_;  // This is the union over the subscriptions.
   mutable OccurrenceMask recorded_occurrences_ = 0;
-  WorkloadDriver* driver_ = nullptr;
 
   std::vector<std::size_t> group_of_;  // The index is the node's number.
   std::size_t client_group_;

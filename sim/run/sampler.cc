@@ -32,17 +32,22 @@ void Sampler::line(const HistoryLine& line) {
 
 void Sampler::take() {
   SIM_ASSERT(recorder_ != nullptr, "no sample is due without a recorder");
-  Sample sample = totals();
-  const Sample now = sample;
-  sample.from = last_totals_.to;
-  sample.invoked -= last_totals_.invoked;
-  sample.ok -= last_totals_.ok;
-  sample.fail -= last_totals_.fail;
-  sample.info -= last_totals_.info;
-  sample.sent -= last_totals_.sent;
-  sample.received -= last_totals_.received;
-  sample.dropped -= last_totals_.dropped;
-  sample.elections -= last_totals_.elections;
+  const auto growth = [](std::uint64_t& before, std::uint64_t total) {
+    return total - std::exchange(before, total);
+  };
+  const HistoryRecorder& history = run_.observer.history();
+  const Counters& counters = run_.world.counters();
+  Sample sample;
+  sample.to = run_.world.now();
+  sample.from = std::exchange(last_totals_.to, sample.to);
+  sample.invoked = growth(last_totals_.invoked, history.invoked_count());
+  sample.ok = growth(last_totals_.ok, history.ended_count(Completion::ok));
+  sample.fail = growth(last_totals_.fail, history.ended_count(Completion::fail));
+  sample.info = growth(last_totals_.info, history.ended_count(Completion::info));
+  sample.sent = growth(last_totals_.sent, counters.sent);
+  sample.received = growth(last_totals_.received, counters.received);
+  sample.dropped = growth(last_totals_.dropped, counters.all_dropped());
+  sample.elections = growth(last_totals_.elections, run_.observer.elections());
   sample.p50 = latencies_.quantile({1, 2});
   sample.p99 = latencies_.quantile({99, 100});
   sample.max = latencies_.max();
@@ -53,22 +58,7 @@ void Sampler::take() {
   sample.failures = std::exchange(failures_, {});
   if (tiers_ != nullptr) tiers_->end_interval(run_.world);
   recorder_->sample(sample);
-  last_totals_ = now;
   next_at_ = saturating_add(next_at_, interval_);
-}
-
-Sample Sampler::totals() const {
-  Sample sample;
-  sample.to = run_.world.now();
-  sample.invoked = run_.observer.history().invoked_count();
-  sample.ok = run_.observer.history().ended_count(Completion::ok);
-  sample.fail = run_.observer.history().ended_count(Completion::fail);
-  sample.info = run_.observer.history().ended_count(Completion::info);
-  sample.sent = run_.world.counters().sent;
-  sample.received = run_.world.counters().received;
-  sample.dropped = run_.world.counters().all_dropped();
-  sample.elections = run_.observer.elections();
-  return sample;
 }
 
 void Sampler::finish() {

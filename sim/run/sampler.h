@@ -21,8 +21,6 @@ class Sampler final : public RunListener {
   void finish();
 
  private:
-  Sample totals() const;
-
   const RunView run_;
   TierMeter* tiers_;  // Each sample begins a new interval there.
   Recorder* recorder_;

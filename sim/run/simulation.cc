@@ -13,9 +13,8 @@ Simulation::Simulation(const Scenario& scenario, const RunDemands& demands,
       world(build_world(scenario, workload_start - Time{})),
       injector(scenario.faults, scenario.named_groups(), scenario.seed),
       driver(scenario.has_template() ? programs().make_driver(scenario) : nullptr),
-      observer(scenario, demands, options, injector),
+      observer(scenario, demands, options, injector, driver.get()),
       catch_ups(scenario, observer.voters()) {
-  observer.inform(driver.get());
   observer.listen(catch_ups);
 }
 
@@ -24,9 +23,8 @@ Simulation::Simulation(const Simulation& other)
       world(other.world),
       injector(other.injector),
       driver(other.driver ? other.driver->clone() : nullptr),
-      observer(other.observer, injector),
+      observer(other.observer, injector, driver.get()),
       catch_ups(other.catch_ups) {
-  observer.inform(driver.get());
   observer.listen(catch_ups);
   world.observe(&observer);
 }
