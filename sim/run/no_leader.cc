@@ -23,16 +23,8 @@ struct ElectionTimeouts {
   std::size_t quorum = 0;
   std::size_t group = 0;
 
-  Duration shortest() const {
-    return std::min_element(ranges.begin(), ranges.end(),
-                            [](const auto& a, const auto& b) { return a.min < b.min; })
-        ->min;
-  }
-  Duration longest() const {
-    return std::max_element(ranges.begin(), ranges.end(),
-                            [](const auto& a, const auto& b) { return a.max < b.max; })
-        ->max;
-  }
+  Duration shortest() const { return std::ranges::min(ranges, {}, &DurationRange::min).min; }
+  Duration longest() const { return std::ranges::max(ranges, {}, &DurationRange::max).max; }
 };
 
 std::optional<ElectionTimeouts> election_timeouts_of(const Scenario& scenario) {
@@ -85,14 +77,10 @@ std::string to_text(std::size_t number) {
 // together, and vote for themselves, that none can win.
 std::optional<Note> describe_tied_timeouts(const ElectionTimeouts& all) {
   const std::size_t nodes = all.ranges.size();
-  const Duration lowest_maximum =
-      std::min_element(all.ranges.begin(), all.ranges.end(), [](const auto& a, const auto& b) {
-        return a.max < b.max;
-      })->max;
+  const Duration lowest_maximum = std::ranges::min(all.ranges, {}, &DurationRange::max).max;
   if (all.shortest() < lowest_maximum) return {};
-  const auto tied_nodes = static_cast<std::size_t>(
-      std::count_if(all.ranges.begin(), all.ranges.end(),
-                    [&](const DurationRange& range) { return range.max == lowest_maximum; }));
+  const auto tied_nodes =
+      static_cast<std::size_t>(std::ranges::count(all.ranges, lowest_maximum, &DurationRange::max));
   if (1 + nodes - tied_nodes >= all.quorum) return {};
   std::string which = to_text(tied_nodes) + " of " + to_text(nodes);
   if (tied_nodes == nodes) which = nodes == 2 ? "both" : "all " + to_text(nodes);
@@ -102,8 +90,12 @@ std::optional<Note> describe_tied_timeouts(const ElectionTimeouts& all) {
       .with("timeout_ns", lowest_maximum);
 }
 
-std::optional<Note> split_votes(const ElectionTimeouts& all, const Scenario& scenario) {
-  if (all.ranges.size() < 2) return {};
+}  // namespace
+
+std::optional<Note> split_votes(const Scenario& scenario) {
+  const std::optional<ElectionTimeouts> timeouts = election_timeouts_of(scenario);
+  if (!timeouts || timeouts->ranges.size() < 2) return {};
+  const ElectionTimeouts& all = *timeouts;
   if (std::optional<Note> equal = describe_tied_timeouts(all)) return equal;
   // The cap keeps the rounding and the round trip from overflowing.
   const Duration latency =
@@ -126,19 +118,11 @@ std::optional<Note> split_votes(const ElectionTimeouts& all, const Scenario& sce
   return {};
 }
 
-}  // namespace
-
-std::optional<Note> split_votes(const Scenario& scenario) {
-  const std::optional<ElectionTimeouts> timeouts = election_timeouts_of(scenario);
-  return timeouts ? split_votes(*timeouts, scenario) : std::nullopt;
-}
-
 std::string votes_will_split(const Scenario& scenario) {
-  const std::optional<ElectionTimeouts> timeouts = election_timeouts_of(scenario);
-  const std::optional<Note> reason = timeouts ? split_votes(*timeouts, scenario) : std::nullopt;
+  const std::optional<Note> reason = split_votes(scenario);
   if (!reason) return {};
   Scenario trial = scenario;
-  trial.end_at(timeouts->longest() * trial_election_timeouts);
+  trial.end_at(election_timeouts_of(scenario)->longest() * trial_election_timeouts);
   trial.statistics.reset();
   return run(trial, RunDemands().for_measuring()).activity.elections() > 0 ? "" : reason->message;
 }

@@ -170,10 +170,6 @@ CommandResult OperatorCommands::result_of(const Fault& fault) const {
   return {CommandOutcome::unknown, formatted("{} left its outcome open: {}", answerer, reason)};
 }
 
-bool OperatorCommands::is_required(const FaultRecord& firing) const {
-  return !firing.fault.optional && !effective_entries_.contains(firing.schedule_index);
-}
-
 Note note_on_command(const Fault& fault, const CommandResult& result) {
   const Administer& order = fault.action.get<Administer>();
   const std::string subject =
@@ -231,16 +227,14 @@ Claim OperatorCommands::claim_of(std::size_t entry) const {
 // The check knows more at the end of the run than at the end of the duration, and its word counts.
 Report OperatorCommands::end_run() {
   for (auto& [index, result] : results_) {
-    const StatedAnswer* answer = decisive_answer(run_.injector.history()[index].fault);
-    if (answer == nullptr || !result.took_effect_at) continue;
+    if (!result.took_effect_at) continue;
+    const FaultRecord& firing = run_.injector.history()[index];
+    const StatedAnswer* answer = decisive_answer(firing.fault);
     for (const CommandJudge* check : run_.observer.checks().all_of<CommandJudge>()) {
-      if (check->lacks_effect(*answer)) result = without_effect(run_.world.name(answer->by));
+      if (answer != nullptr && check->lacks_effect(*answer))
+        result = without_effect(run_.world.name(answer->by));
     }
-  }
-  effective_entries_.clear();
-  for (const auto& [index, result] : results_) {
-    if (result.took_effect_at)
-      effective_entries_.insert(run_.injector.history()[index].schedule_index);
+    if (result.took_effect_at) effective_entries_.insert(firing.schedule_index);
   }
   Report report;
   for (std::size_t entry = 0; entry < run_.scenario.faults.size(); ++entry) {
@@ -253,7 +247,8 @@ Report OperatorCommands::end_run() {
 void OperatorCommands::annotate(std::vector<FaultRecord>& faults) const {
   for (const auto& [index, result] : results_) {
     faults[index].command = result;
-    if (!result.took_effect_at && !is_required(faults[index])) faults[index].fault.optional = true;
+    if (!result.took_effect_at && effective_entries_.contains(faults[index].schedule_index))
+      faults[index].fault.optional = true;
   }
 }
 

@@ -54,7 +54,6 @@ class OperatorCommands final : public RunListener {
   std::optional<Time> time_of_transfer(const Fault& fault, std::size_t group,
                                        Time accepted_at) const;
   bool was_repeated_by(const Fault& fault, Time end) const;
-  bool is_required(const FaultRecord& firing) const;
   Claim claim_of(std::size_t entry) const;
 
   const RunView run_;

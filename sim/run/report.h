@@ -39,7 +39,6 @@ struct SuspectedDuplicate {
   std::string why_repeated;       // This sentence names the setting that has repeated the request.
 };
 
-// What the story of a violation needs beside the violation itself.
 // A user's event that begins a violation of a check over events.
 struct SubjectEvent {
   std::string name;
@@ -48,6 +47,7 @@ struct SubjectEvent {
   std::optional<Time> clash_at = {};  // A hold may begin long before a second one makes it wrong.
 };
 
+// What the story of a violation needs beside the violation itself.
 struct ViolationEvidence {
   // These two are the subjects that a sentence cannot hold. The requests are those that it names.
   std::optional<SubjectEvent> event = {};

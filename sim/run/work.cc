@@ -30,8 +30,7 @@ void mark_lacking(const RunDemands& demands, std::string claim, Note reason, Rep
 void require_faults_fired(const RunView& run, const RunOutcome& outcome, Report& report) {
   const Scenario& scenario = run.scenario;
   const RunDemands& demands = run.demands;
-  const bool any_fired = std::any_of(outcome.faults.begin(), outcome.faults.end(),
-                                     [](const FaultRecord& fault) { return fault.fired; });
+  const bool any_fired = std::ranges::any_of(outcome.faults, &FaultRecord::fired);
   for (const FaultRecord& fault : outcome.faults) {
     // A template that holds back even all random faults has not been tested under any.
     const bool is_optional = fault.fault.optional && (any_fired || !fault.was_held_back);
@@ -55,9 +54,8 @@ void require_faults_fired(const RunView& run, const RunOutcome& outcome, Report&
   }
   Time end = Time{} + scenario.length();
   if (demands.stands_alone) end = std::min(end, run.status.duration_ended_at.value_or(end));
-  const auto faults_after_end = static_cast<std::uint64_t>(
-      std::count_if(scenario.faults.begin(), scenario.faults.end(),
-                    [&](const Fault& fault) { return !fault.optional && fault.at > end; }));
+  const auto faults_after_end = static_cast<std::uint64_t>(std::ranges::count_if(
+      scenario.faults, [&](const Fault& fault) { return !fault.optional && fault.at > end; }));
   if (faults_after_end == 0 || !outcome.violations.empty()) return;
   const std::string text = "the run was cut short at " + to_text(end) + ", before ";
   const std::string which =
@@ -120,8 +118,8 @@ void require_awaited_writes(const RunDemands& demands, const World& world,
 }
 
 bool serves_clients(const Scenario& scenario) {
-  return std::any_of(scenario.groups.begin(), scenario.groups.end(),
-                     [](const NodeGroup& group) { return !group.algorithm->operations.empty(); });
+  return std::ranges::any_of(
+      scenario.groups, [](const NodeGroup& group) { return !group.algorithm->operations.empty(); });
 }
 
 bool has_safety_result(const RunOutcome& outcome) {
@@ -311,8 +309,8 @@ void require_check_results(const Scenario& scenario, const RunOutcome& outcome, 
     return mark_starved(judged_claim, reason_of_check(Linearizable::name, *why), report);
   }
   const bool named = scenario.check.selects_safety_checks();
-  if (std::any_of(outcome.checks.begin(), outcome.checks.end(),
-                  [](const CheckTally& tally) { return tally.decided > 0; }))
+  if (std::ranges::any_of(outcome.checks,
+                          [](const CheckTally& tally) { return tally.decided > 0; }))
     return;
   std::string reasons;
   for (const CheckTally& tally : outcome.checks) {

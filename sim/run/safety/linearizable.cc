@@ -270,7 +270,7 @@ class LinearizableCheck final : public RunCheck, public RunListener {
           if (!requests_by_store[i].contains(op.request))
             add_with_unknown_outcome(op, store_history);
         }
-        result = search_for_valid_order(stores_[i], store_history);
+        result = search_for_valid_order(stores_[i], store_history, verdict_budget());
       }
       report_result(stores_[i], std::move(store_history), result);
     }
@@ -279,12 +279,9 @@ class LinearizableCheck final : public RunCheck, public RunListener {
   LinearizabilityResult check_history(const Store& store, Operations& operations) {
     if (const auto result = check_in_log_order(operations, log_.values(), model_)) return *result;
     log_.assign_slots(operations);
-    return search_for_valid_order(store, operations);
+    return search_for_valid_order(store, operations, verdict_budget());
   }
 
-  LinearizabilityResult search_for_valid_order(const Store& store, Operations operations) const {
-    return search_for_valid_order(store, std::move(operations), verdict_budget());
-  }
   LinearizabilityResult search_for_valid_order(const Store& store, Operations operations,
                                                std::uint64_t budget) const {
     const NodeNames names = run_.scenario.node_names();
@@ -380,7 +377,8 @@ class LinearizableCheck final : public RunCheck, public RunListener {
     const std::unique_ptr<ProgramLog> discarded = programs().listen(scenario);
     KeyRecorder recorder(result.key, run_.world.last_event());
     ballast::run(scenario, run_.demands, {.recorder = &recorder, .reseed = run_.options.reseed});
-    LinearizabilityResult whole = search_for_valid_order(store, recorder.operations);
+    LinearizabilityResult whole =
+        search_for_valid_order(store, recorder.operations, verdict_budget());
     if (whole.answer != Linearizability::no) return;
     result = std::move(whole);
     operations = std::move(recorder.operations);
@@ -492,8 +490,8 @@ class LinearizableCheck final : public RunCheck, public RunListener {
   // Says why the history has not tested a store, if other checks cover that store.
   std::optional<Note> why_store_untested_;
   bool has_dropped_operations_ = false;
-  bool had_state_dependent_answer_ =
-      false;  // An answer that has since been freed depended on the stored state.
+  // An answer that has since been freed depended on the stored state.
+  bool had_state_dependent_answer_ = false;
   std::uint64_t dropped_successes_ = 0;
   std::uint64_t successes_checked_for_linearizability_ = 0;
   std::uint64_t successes_checked_for_weaker_model_ = 0;
