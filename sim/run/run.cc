@@ -15,7 +15,6 @@
 #include "sim/run/program_notes.h"
 #include "sim/run/run_check.h"
 #include "sim/run/run_claims.h"
-#include "sim/run/safety/request_deduplicator.h"
 #include "sim/run/sampler.h"
 #include "sim/run/simulation.h"
 #include "sim/run/usage.h"
@@ -60,10 +59,6 @@ class Runner final : public RunExtension {
   }
 
   RunOutcome run() {
-    if (options_.request_to_deduplicate) {
-      const auto [request, first_event] = *options_.request_to_deduplicate;
-      world_.intercept_requests(std::make_unique<RequestDeduplicator>(request, first_event));
-    }
     if (options_.recorder != nullptr) options_.recorder->begin(scenario_, world_);
     simulation_.boot();
     status_.is_stopped = !observer_.violations().empty();

@@ -62,12 +62,10 @@ RunObserver::RunObserver(const Scenario& scenario, const RunDemands& demands,
               wanted_meters(options)),
       history_(demands.checks && needs_history(scenario)),
       metrics_(scenario, /*splits_at_faults=*/options.is_recorded()),
-      client_group_(scenario.groups.size()),
       voters_(initial_voters(scenario)),
       watches_links_(scenario.check.while_faults_stand()),
       names_receivers_(options.recorder != nullptr && !scenario.faults.empty()),
       follows_proxies_(options.recorder != nullptr && scenario.groups.size() > 1),
-      leader_feed_(scenario, group_of_, voters_, injector.leaders()),
       settled_by_group_(voters_.size()),
       highest_slot_by_group_(voters_.size()) {
   checks_.follow_faults();
@@ -87,14 +85,12 @@ RunObserver::RunObserver(const RunObserver& original, FaultInjector& injector,
       history_(original.history_.without_kept_operations()),
       metrics_(original.metrics_),
       group_of_(original.group_of_),
-      client_group_(original.client_group_),
       voters_(original.voters_),
-      leader_feed_(scenario_, group_of_, voters_, injector.leaders()),
+      names_receivers_(original.names_receivers_),
+      follows_proxies_(original.follows_proxies_),
       settled_by_group_(original.settled_by_group_),
       highest_slot_by_group_(original.highest_slot_by_group_),
       executed_by_node_(original.executed_by_node_) {
-  names_receivers_ = original.names_receivers_;
-  follows_proxies_ = original.follows_proxies_;
   checks_.follow_faults();
   checks_.faults() = original.checks_.faults();
 }

@@ -123,7 +123,7 @@ class RunObserver final : public Observer {
   mutable OccurrenceMask recorded_occurrences_ = 0;
 
   std::vector<std::size_t> group_of_;  // The index is the node's number.
-  std::size_t client_group_;
+  std::size_t client_group_ = scenario_.groups.size();
 
   std::vector<Voters> voters_;
   FactSet membership_facts_ = Voters::interests();
@@ -132,7 +132,7 @@ class RunObserver final : public Observer {
   bool follows_proxies_ = false;  // It also needs to know to whom a request was passed on.
   std::uint64_t connectivity_changes_ = 0;
 
-  LeaderFeed leader_feed_;
+  LeaderFeed leader_feed_{scenario_, group_of_, voters_, injector_.leaders()};
   // wants() stores its variable inputs here, so that has_subscription_changed() can compare them.
   mutable bool wants_messages_ = false;
   mutable OccurrenceMask injector_occurrences_ = 0;
