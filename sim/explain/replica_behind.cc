@@ -3,7 +3,6 @@
 
 #include "sim/explain/explanation.h"
 #include "sim/run/explainer.h"
-#include "sim/run/metrics/catch_up_time.h"
 
 namespace ballast {
 namespace {
@@ -12,7 +11,7 @@ class LastingLag final : public Explainer {
  public:
   using Explainer::Explainer;
 
-  void end_duration(const MeasuredRun& run) override { lags_ = lasting_lags(run); }
+  void end_duration(const MeasuredRun& run) override { lags_ = run.service.lasting_lags(); }
 
   void end_run(RunOutcome& outcome) override {
     if (outcome.metrics.others.of("catch_up_time").kind != MetricValue::Kind::at_least) return;

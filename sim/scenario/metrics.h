@@ -16,7 +16,10 @@
 
 namespace ballast {
 
-class RunMetric;
+class Continuation;
+class ListeningMetric;
+struct MeasuredRun;
+struct Requirement;
 struct RunView;
 struct Scenario;
 
@@ -78,7 +81,17 @@ struct ServiceMetric {
   bool (*is_called_for)(const Scenario& scenario) = nullptr;
   // Whether the metric also covers what checks do after the duration, such as their requests.
   bool covers_later_phases = false;
-  std::unique_ptr<RunMetric> (*make)(const RunView& run, const Metric& metric) = nullptr;
+  // Whether the rest of a run that was cut short could only have raised the value.
+  bool only_grows = false;
+  // Whether it misses a group that does not show its leaders. A bound on it then gets a note.
+  bool is_of_leaders = false;
+  // One of these two gives the value within the run, which the result files show.
+  MetricValue (*value)(const MeasuredRun& run, const Metric& metric) = nullptr;
+  std::unique_ptr<ListeningMetric> (*make)(const RunView& run, const Metric& metric) = nullptr;
+  // If set, this returns the value on which a bound is judged. If something that counts is under
+  // way at the end of the run, it steps the copy until that has ended, or has missed the bound.
+  MetricValue (*follow)(const MeasuredRun& run, Continuation& copy,
+                        const Requirement& bound) = nullptr;
 
   bool is_measured_unasked(const Scenario& scenario) const {
     return !is_on_demand || (is_called_for != nullptr && is_called_for(scenario));

@@ -5,25 +5,23 @@
 namespace ballast {
 namespace {
 
-class Amplification final : public RunMetric {
- public:
-  MetricValue value(const MeasuredRun& run) const override {
-    MetricValue highest = no_requests();
-    for (const TierReport& tier : run.tiers) {
-      const MetricValue own = tier.amplification();
-      if (own.value > highest.value) highest = own;
-    }
-    return highest;
+MetricValue highest_amplification(const MeasuredRun& run, const Metric&) {
+  MetricValue highest = no_requests();
+  for (const TierReport& tier : run.tiers) {
+    const MetricValue own = tier.amplification();
+    if (own.value > highest.value) highest = own;
   }
-};
+  return highest;
+}
 
-const RegisterMetric<Amplification> amplification_metric(
+const RegisterMetric amplification_metric(
     {.info = {"amplification", MetricUnit::number,
               "The attempts for each different request, at the tier or behind the balancer where "
               "that is highest."},
      .rank = 100,
      .needs = MetricNeeds::tiers,
-     .is_on_demand = true});
+     .is_on_demand = true,
+     .value = highest_amplification});
 
 }  // namespace
 }  // namespace ballast

@@ -121,12 +121,9 @@ class SessionTimelines {
   mutable std::vector<std::size_t> client_pauses_;
 };
 
-class Availability final : public RunMetric, public RunListener {
+class Availability final : public ListeningMetric {
  public:
-  Availability(const RunView& run, const Metric& metric)
-      : metric_(metric),
-        selection_(run.observer.metrics().of(metric).selection()),
-        ended_(empty_availability(run.scenario)) {
+  Availability(const RunView& run, const Metric& metric) : ListeningMetric(run, metric) {
     if (ended_.weighs_by_time && run.scenario.workload->latency_limit)
       timelines_.emplace(run, selection_);
   }
@@ -154,16 +151,15 @@ class Availability final : public RunMetric, public RunListener {
   }
 
  private:
-  Metric metric_;
-  const RequestSelection& selection_;
-  AvailabilityTally ended_;
+  AvailabilityTally ended_ = empty_availability(run_.scenario);
   std::optional<SessionTimelines> timelines_;
 };
 
-const RegisterMetric<Availability> registered_availability({.info = availability_metric,
-                                                            .rank = 40,
-                                                            .needs = MetricNeeds::latency_limit,
-                                                            .tags = MetricTags::all});
+const RegisterMetric registered_availability({.info = availability_metric,
+                                              .rank = 40,
+                                              .needs = MetricNeeds::latency_limit,
+                                              .tags = MetricTags::all,
+                                              .make = make_listening<Availability>});
 
 }  // namespace
 

@@ -1,24 +1,14 @@
 // The metric catch_up_time; catch_up_tracker.h follows which entries each replica has.
-#include "sim/run/metrics/catch_up_time.h"
-
 #include <algorithm>
 
 #include "sim/base/text.h"
+#include "sim/run/metrics/run_metric.h"
 
 namespace ballast {
 namespace {
 
 MetricValue unknown_catch_up(std::string why) {
   return MetricValue{}.because("catch_up_unknown", std::move(why));
-}
-
-std::vector<CatchUpTracker::Lag> lags_of_service(const MeasuredRun& run, const CatchUps& trackers) {
-  std::vector<CatchUpTracker::Lag> lags;
-  for (std::size_t group = 0; group < run.scenario.groups.size(); ++group) {
-    if (run.service.has_group(group))
-      std::ranges::copy(trackers.of_group(group).lags(), std::back_inserter(lags));
-  }
-  return lags;
 }
 
 MetricValue longest_catch_up(const MeasuredRun& run, const CatchUps& trackers, Time now,
@@ -42,28 +32,24 @@ MetricValue longest_catch_up(const MeasuredRun& run, const CatchUps& trackers, T
                                                              "the run ends with a replica behind");
 }
 
-class CatchUpTime final : public RunMetric {
- public:
-  MetricValue value(const MeasuredRun& run) const override {
-    return longest_catch_up(run, run.simulation.catch_ups, run.world.now(),
-                            /*has_ended=*/lasting_lags(run).empty());
-  }
+MetricValue catch_up_time(const MeasuredRun& run, const Metric&) {
+  return longest_catch_up(run, run.simulation.catch_ups, run.world.now(),
+                          /*has_ended=*/run.service.lasting_lags().empty());
+}
 
-  MetricValue follow(const MeasuredRun& run, Continuation& copy,
-                     const Requirement& bound) const override {
-    const CatchUps& trackers = copy.simulation().catch_ups;
-    const auto exceeds_bound = [&](const CatchUpTracker::Lag& each) {
-      return copy.now() - each.since > bound.as_duration();
-    };
-    std::vector<CatchUpTracker::Lag> lags = lags_of_service(run, trackers);
-    while (!lags.empty() && std::ranges::none_of(lags, exceeds_bound) &&
-           copy.step_towards(bound.as_duration()))
-      lags = lags_of_service(run, trackers);
-    return longest_catch_up(run, trackers, copy.now(), /*has_ended=*/lags.empty());
-  }
-};
+MetricValue follow_catch_ups(const MeasuredRun& run, Continuation& copy, const Requirement& bound) {
+  const CatchUps& trackers = copy.simulation().catch_ups;
+  const auto exceeds_bound = [&](const CatchUpTracker::Lag& each) {
+    return copy.now() - each.since > bound.as_duration();
+  };
+  std::vector<CatchUpTracker::Lag> lags = run.service.lags_in(trackers);
+  while (!lags.empty() && std::ranges::none_of(lags, exceeds_bound) &&
+         copy.step_towards(bound.as_duration()))
+    lags = run.service.lags_in(trackers);
+  return longest_catch_up(run, trackers, copy.now(), /*has_ended=*/lags.empty());
+}
 
-const RegisterMetric<CatchUpTime> catch_up_time_metric(
+const RegisterMetric catch_up_time_metric(
     {.info = {.name = "catch_up_time",
               .unit = MetricUnit::duration,
               .summary = "The longest time from when a running member of a replicated log lacked a "
@@ -72,18 +58,9 @@ const RegisterMetric<CatchUpTime> catch_up_time_metric(
               // In one run of fifty, a replica may wait hundreds of times as long as usual.
               .is_heavy_tailed = true,
               .shown = MetricShown::on_request},
-     .rank = 60});
+     .rank = 60,
+     .value = catch_up_time,
+     .follow = follow_catch_ups});
 
 }  // namespace
-
-// Some entry is on its way in most healthy runs, and gets as much time as a request does.
-std::vector<CatchUpTracker::Lag> lasting_lags(const MeasuredRun& run) {
-  const Duration timeout = run.scenario.workload ? run.scenario.workload->timeout : Duration{};
-  std::vector<CatchUpTracker::Lag> lags = lags_of_service(run, run.simulation.catch_ups);
-  std::erase_if(lags, [&](const CatchUpTracker::Lag& each) {
-    return !each.is_recovering && run.world.now() - each.since <= timeout;
-  });
-  return lags;
-}
-
 }  // namespace ballast

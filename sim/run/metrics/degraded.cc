@@ -5,10 +5,9 @@
 namespace ballast {
 namespace {
 
-class DegradedShare final : public RunMetric, public RunListener {
+class DegradedShare final : public ListeningMetric {
  public:
-  DegradedShare(const RunView& run, const Metric& metric)
-      : metric_(metric), selection_(selection_of(metric.selection(), run.scenario)) {}
+  using ListeningMetric::ListeningMetric;
 
   void line(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
@@ -25,13 +24,11 @@ class DegradedShare final : public RunMetric, public RunListener {
   }
 
  private:
-  Metric metric_;
-  RequestSelection selection_;
   std::uint64_t ended_ = 0;
   std::uint64_t degraded_ = 0;
 };
 
-const RegisterMetric<DegradedShare> degraded_metric(
+const RegisterMetric degraded_metric(
     {.info = {.name = "degraded",
               .unit = MetricUnit::share,
               .summary = "The share of the ended requests that succeeded although an optional "
@@ -40,7 +37,8 @@ const RegisterMetric<DegradedShare> degraded_metric(
      .rank = 45,
      .tags = MetricTags::all_but_outcome,
      .is_on_demand = true,
-     .is_called_for = has_optional_calls});
+     .is_called_for = has_optional_calls,
+     .make = make_listening<DegradedShare>});
 
 }  // namespace
 }  // namespace ballast

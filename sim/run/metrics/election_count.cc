@@ -4,44 +4,35 @@
 namespace ballast {
 namespace {
 
-constexpr MetricInfo elections_metric{
-    .name = "elections",
-    .unit = MetricUnit::count,
-    .summary =
-        "How often a node became the leader, the first time included. A node shows that by "
-        "the fact elected, by its role, or in its log. It is not observed if no node has "
-        "led or stood for election.",
-    .shown = MetricShown::on_request};
-
-class ElectionCount final : public RunMetric {
- public:
-  bool only_grows() const override { return true; }
-
-  MetricValue value(const MeasuredRun& run) const override {
-    std::uint64_t elections = 0;
-    for (const Tenure& each : run.observer.leaders().tenures())
-      elections += run.service.has_node(each.node) && !each.is_renewal;
-    return elections > 0 || has_candidate(run) ? MetricValue::exact(elections)
-                                               : no_leader_observed();
+// A server may have a pattern for its candidacy alone, so only a built-in node's silence counts.
+bool has_built_in_candidate(const MeasuredRun& run) {
+  for (NodeId node{1}; node.value <= run.scenario.server_count(); node = node.next()) {
+    if (run.service.has_node(node) && run.observer.leaders().has_campaigned(node) &&
+        !may_hide_protocol(run.scenario.groups[run.observer.group_of(node)]))
+      return true;
   }
+  return false;
+}
 
-  Report report(const MeasuredRun& run) const override {
-    return report_hidden_leaders(run, run.service, elections_metric);
-  }
+MetricValue election_count(const MeasuredRun& run, const Metric&) {
+  std::uint64_t elections = 0;
+  for (const Tenure& each : run.observer.leaders().tenures())
+    elections += run.service.has_node(each.node) && !each.is_renewal;
+  return elections > 0 || has_built_in_candidate(run) ? MetricValue::exact(elections)
+                                                      : no_leader_observed();
+}
 
- private:
-  // A server may have a pattern for its candidacy alone, so only a built-in node's silence counts.
-  static bool has_candidate(const MeasuredRun& run) {
-    for (NodeId node{1}; node.value <= run.scenario.server_count(); node = node.next()) {
-      if (run.service.has_node(node) && run.observer.leaders().has_campaigned(node) &&
-          !may_hide_protocol(run.scenario.groups[run.observer.group_of(node)]))
-        return true;
-    }
-    return false;
-  }
-};
-
-const RegisterMetric<ElectionCount> registered_elections({.info = elections_metric, .rank = 70});
+const RegisterMetric elections_metric(
+    {.info = {.name = "elections",
+              .unit = MetricUnit::count,
+              .summary = "How often a node became the leader, the first time included. A node "
+                         "shows that by the fact elected, by its role, or in its log. It is not "
+                         "observed if no node has led or stood for election.",
+              .shown = MetricShown::on_request},
+     .rank = 70,
+     .only_grows = true,
+     .is_of_leaders = true,
+     .value = election_count});
 
 }  // namespace
 }  // namespace ballast

@@ -53,40 +53,37 @@ bool has_fault_changed_since(Time since, const RunView& run) {
   });
 }
 
-class LostWriteCount final : public RunMetric {
- public:
-  MetricValue value(const MeasuredRun& run) const override {
-    const Scenario& scenario = run.scenario;
-    const std::optional<FinalReads> reads = scenario.final_reads();
-    if (!reads)
-      return MetricValue{}.because("no_final_reads", "no client reads the written keys at the end",
-                                   "add workload.final_reads, and workload.write_once");
-    if (!run.observer.history().keeps_operations())
-      return MetricValue{}.because("no_history", "the run has no checks");
-    if (!scenario.check.linearizable &&
-        std::ranges::any_of(operations_of(*scenario.workload), is_custom))
-      return MetricValue{}.because("custom_operations",
-                                   "a custom operation may have changed what was written");
-    const LostWrites losses = losses_so_far(run);
-    const MetricValue limit = MetricValue::at_least(losses.count);
-    if (run.observer.operation_counts().of_kind(Operation::add).ok > 0)
-      return limit.because("counter_names_no_write",
-                           "a read of a counter does not show which add it misses");
-    if (has_fault_changed_since(*reads->at, run))
-      return limit.because("final_reads_too_early",
-                           "a fault begins or ends after the final reads have begun",
-                           "let the faults end before them");
-    if (run.world.now() < *reads->at || losses.unsettled_keys > 0)
-      return limit.because("final_reads_incomplete", "the final reads have left out written keys",
-                           "the clients and the store must be up for these reads");
-    if (!shows_overwritten_losses(scenario))
-      return limit.because("writes_overwritten", "a write may have been lost and then overwritten",
-                           "set workload.write_once");
-    return MetricValue::exact(losses.count);
-  }
-};
+MetricValue lost_write_count(const MeasuredRun& run, const Metric&) {
+  const Scenario& scenario = run.scenario;
+  const std::optional<FinalReads> reads = scenario.final_reads();
+  if (!reads)
+    return MetricValue{}.because("no_final_reads", "no client reads the written keys at the end",
+                                 "add workload.final_reads, and workload.write_once");
+  if (!run.observer.history().keeps_operations())
+    return MetricValue{}.because("no_history", "the run has no checks");
+  if (!scenario.check.linearizable &&
+      std::ranges::any_of(operations_of(*scenario.workload), is_custom))
+    return MetricValue{}.because("custom_operations",
+                                 "a custom operation may have changed what was written");
+  const LostWrites losses = losses_so_far(run);
+  const MetricValue limit = MetricValue::at_least(losses.count);
+  if (run.observer.operation_counts().of_kind(Operation::add).ok > 0)
+    return limit.because("counter_names_no_write",
+                         "a read of a counter does not show which add it misses");
+  if (has_fault_changed_since(*reads->at, run))
+    return limit.because("final_reads_too_early",
+                         "a fault begins or ends after the final reads have begun",
+                         "let the faults end before them");
+  if (run.world.now() < *reads->at || losses.unsettled_keys > 0)
+    return limit.because("final_reads_incomplete", "the final reads have left out written keys",
+                         "the clients and the store must be up for these reads");
+  if (!shows_overwritten_losses(scenario))
+    return limit.because("writes_overwritten", "a write may have been lost and then overwritten",
+                         "set workload.write_once");
+  return MetricValue::exact(losses.count);
+}
 
-const RegisterMetric<LostWriteCount> lost_writes_metric(
+const RegisterMetric lost_writes_metric(
     {.info = {.name = "lost_writes",
               .unit = MetricUnit::count,
               .summary =
@@ -95,7 +92,8 @@ const RegisterMetric<LostWriteCount> lost_writes_metric(
                   "workload chooses no keys."},
      .rank = 80,
      .needs = MetricNeeds::final_reads,
-     .covers_later_phases = true});
+     .covers_later_phases = true,
+     .value = lost_write_count});
 
 }  // namespace
 }  // namespace ballast

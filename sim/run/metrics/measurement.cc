@@ -35,7 +35,7 @@ ServiceReport service_report_of(const MeasuredRun& run) {
   const RequestTally& all = run.requests.measured();
   report.open_requests = all.open_requests();
   report.failures = failure_rows(all.failures(), run.scenario);
-  report.longest_outage = all.outages_within_duration().longest(run.world.now());
+  report.longest_outage = all.longest_outage();
   report.ends_in_outage = all.is_down();
   report.phases = run.requests.phases();
   for (const Failover& each : run.service.failovers()) {
@@ -59,9 +59,8 @@ Measurement::Measurement(const RunView& run, const HealingReport& healing)
   // A command is no request. It may take the whole run, or succeed although the service was down.
   if (scenario.has_template()) return;
   for (const ServiceMetric& each : service_metrics()) {
-    const auto add = [&](Metric metric) {
-      std::unique_ptr<RunMetric> instance = each.make(run, metric);
-      metrics_.push_back({std::move(metric), each.covers_later_phases, std::move(instance)});
+    const auto add = [&](const Metric& metric) {
+      metrics_.push_back({metric, each, each.make != nullptr ? each.make(run, metric) : nullptr});
     };
     const bool is_usual = each.is_measured_unasked(scenario);
     if (is_usual) add(metric_from(each.info));
@@ -76,7 +75,7 @@ std::vector<RunListener*> Measurement::listeners() {
   if (tier_meter_) all.push_back(&*tier_meter_);
   if (statistics_) all.push_back(this);
   for (const Active& each : metrics_) {
-    if (auto* listener = dynamic_cast<RunListener*>(each.instance.get())) all.push_back(listener);
+    if (each.listener) all.push_back(each.listener.get());
   }
   return all;
 }
@@ -93,6 +92,13 @@ void Measurement::line(const HistoryLine& line) {
 std::span<const Requirement> Measurement::bounds() const {
   if (!run_.demands.judges_objectives || !run_.scenario.expect) return {};
   return run_.scenario.expect->bounds;
+}
+
+const ServiceMetric* Measurement::description_for(const Requirement& bound) const {
+  for (const Active& each : metrics_) {
+    if (each.metric.name == bound.metric.name) return &each.description;
+  }
+  return nullptr;
 }
 
 Report Measurement::end_duration() {
@@ -114,11 +120,9 @@ Report Measurement::end_duration() {
 
 Report Measurement::follow_bounds(Continuation& copy) {
   for (std::size_t i = 0; i < bounds().size(); ++i) {
-    const Requirement& bound = bounds()[i];
-    for (const Active& each : metrics_) {
-      if (each.metric.name == bound.metric.name && !each.covers_later_phases)
-        followed_[i] = each.instance->follow(measured_run(), copy, bound);
-    }
+    const ServiceMetric* description = description_for(bounds()[i]);
+    if (description != nullptr && description->follow != nullptr)
+      followed_[i] = description->follow(measured_run(), copy, bounds()[i]);
   }
   Report report;
   if (!copy.is_out_of_events()) return report;
@@ -134,10 +138,11 @@ Report Measurement::follow_bounds(Continuation& copy) {
 Report Measurement::measure(bool later_phases) {
   Report report;
   const MeasuredRun run = measured_run();
-  for (const Active& each : metrics_) {
-    if (each.covers_later_phases != later_phases) continue;
-    values_.set(each.metric.name, each.instance->value(run));
-    report.add(each.instance->report(run));
+  for (const auto& [metric, description, listener] : metrics_) {
+    if (description.covers_later_phases != later_phases) continue;
+    values_.set(metric.name, listener ? listener->value(run) : description.value(run, metric));
+    if (description.is_of_leaders)
+      report.add(report_hidden_leaders(run, run.service, description.info));
   }
   return report;
 }
@@ -169,10 +174,8 @@ std::vector<MetricValue> Measurement::values_of_bounds(const RunMetrics& metrics
   std::vector<MetricValue> values;
   for (std::size_t i = 0; i < bounds().size(); ++i) {
     MetricValue value = followed_[i] ? *followed_[i] : metrics.value(bounds()[i].metric);
-    const bool only_grows = std::ranges::any_of(metrics_, [&](const Active& each) {
-      return each.metric.name == bounds()[i].metric.name && each.instance->only_grows();
-    });
-    if (is_cut_short_ && only_grows && value.is_exact())
+    const ServiceMetric* description = description_for(bounds()[i]);
+    if (is_cut_short_ && description != nullptr && description->only_grows && value.is_exact())
       value = MetricValue::at_least(value.value).because("cut_short", "the run was cut short");
     values.push_back(std::move(value));
   }

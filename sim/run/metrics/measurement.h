@@ -41,12 +41,14 @@ class Measurement final : private RunListener {
  private:
   struct Active {
     Metric metric;
-    bool covers_later_phases = false;
-    std::unique_ptr<RunMetric> instance;
+    const ServiceMetric& description;
+    std::unique_ptr<ListeningMetric> listener;  // This is null if a function gives the value.
   };
 
   void line(const HistoryLine& line) override;
   std::span<const Requirement> bounds() const;
+  // Returns null unless the bound is on one of `metrics_`.
+  const ServiceMetric* description_for(const Requirement& bound) const;
   Report measure(bool later_phases);
   Report follow_bounds(Continuation& copy);
 

@@ -4,27 +4,19 @@
 namespace ballast {
 namespace {
 
-class OpenShare final : public RunMetric {
- public:
-  OpenShare(const RunView&, const Metric& metric) : metric_(metric) {}
+MetricValue open_share(const MeasuredRun& run, const Metric& metric) {
+  const RequestTally& requests = run.requests.of(metric);
+  if (requests.begun() == 0) return no_requests(metric);
+  return MetricValue::quotient(MetricUnit::share, requests.open_requests().count, requests.begun());
+}
 
-  MetricValue value(const MeasuredRun& run) const override {
-    const RequestTally& requests = run.requests.of(metric_);
-    if (requests.begun() == 0) return no_requests(metric_);
-    return MetricValue::quotient(MetricUnit::share, requests.open_requests().count,
-                                 requests.begun());
-  }
-
- private:
-  Metric metric_;
-};
-
-const RegisterMetric<OpenShare> open_requests_metric(
+const RegisterMetric open_requests_metric(
     {.info = {"open_requests", MetricUnit::share,
               "Requests that were still open at the end of the duration."},
      .rank = 130,
      .tags = MetricTags::all_but_outcome,
-     .is_on_demand = true});
+     .is_on_demand = true,
+     .value = open_share});
 
 }  // namespace
 }  // namespace ballast

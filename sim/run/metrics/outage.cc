@@ -1,16 +1,14 @@
 // The metrics longest_outage and write_outage; see sim/measure/outages.h for what an outage is.
-#include "sim/run/metrics/outage.h"
-
+//
+// The metric failover_time builds on them. The timeline of leaders (sim/fault/leader_timeline.h)
+// knows of a leader that is gone. One that stays in office and serves nobody shows only in the
+// clients' writes.
 #include <algorithm>
 
-#include "sim/base/text.h"
+#include "sim/run/metrics/run_metric.h"
 
 namespace ballast {
 namespace {
-
-std::optional<Duration> longest_downtime(const MeasuredRun& run, const RequestTally& requests) {
-  return requests.outages_within_duration().longest(run.world.now()).transform(&Outage::downtime);
-}
 
 MetricValue outlasting_workload(Duration length) {
   return MetricValue::at_least(length).because(
@@ -23,32 +21,85 @@ MetricValue unfinished_outage(Duration length) {
   return MetricValue::at_least(length).because("outage_unfinished", "the run ends in an outage");
 }
 
-class LongestOutage : public RunMetric {
- public:
-  LongestOutage(const RunView&, const Metric& metric) : metric_(metric) {}
+// Each of these picks the requests whose outages count in a metric.
+const RequestTally& selected_requests(const ClientMetrics& all, const Metric& metric) {
+  return all.of(metric);
+}
+const RequestTally& write_requests(const ClientMetrics& all, const Metric&) { return all.writes(); }
+// A workload without writes has only its other requests to show whether the leader serves.
+const RequestTally& witnesses_of_leader(const ClientMetrics& all, const Metric&) {
+  return all.writes().begun() > 0 ? all.writes() : all.measured();
+}
 
-  MetricValue value(const MeasuredRun& run) const override {
-    return longest_outage(run, tally_in(run.requests));
+// Returns the longest downtime of those requests, and nothing if there were no requests.
+template <auto Pick>
+MetricValue longest_outage(const MeasuredRun& run, const Metric& metric) {
+  const RequestTally& requests = Pick(run.requests, metric);
+  if (const std::optional<Outage>& longest = requests.longest_outage())
+    return requests.is_down() ? unfinished_outage(longest->downtime())
+                              : MetricValue::exact(longest->downtime());
+  if (!requests.selection().has_only_writes) return no_requests();
+  return MetricValue{}.because("no_writes", "no operation changed data",
+                               "add writes to workload.operations");
+}
+
+// Does the same, but follows an outage that is under way until it ends or exceeds the bound.
+template <auto Pick>
+MetricValue follow_outage(const MeasuredRun& run, Continuation& copy, const Requirement& bound) {
+  const RequestTally& requests = Pick(copy.simulation().observer.metrics(), bound.metric);
+  if (!requests.longest_outage()) return longest_outage<Pick>(run, bound.metric);
+  const auto last = [&] {
+    return requests.final_outage(copy.now(), run.scenario.workload->may_be_over(copy.now()));
+  };
+  while (!last().has_ended && last().outage.downtime() <= bound.as_duration() &&
+         copy.step_towards(bound.as_duration()))
+    continue;
+  const Duration length = std::max(requests.longest_outage()->downtime(), last().outage.downtime());
+  if (!last().has_ended) return unfinished_outage(length);
+  return last().outlasts_workload ? outlasting_workload(length) : MetricValue::exact(length);
+}
+
+// `leaders` are those of the run or of its copy. A failover that begins after the run is left out.
+MetricValue time_without_leader(const MeasuredRun& run, const LeaderTimeline& leaders, Time now) {
+  Duration longest;
+  bool is_under_way = false;
+  for (const Failover& each : leaders.failovers(now)) {
+    if (!run.service.has_node(each.old_leader) || each.from > run.world.now()) continue;
+    longest = std::max(longest, each.length());
+    is_under_way |= !each.is_complete;
   }
-  MetricValue follow(const MeasuredRun& run, Continuation& copy,
-                     const Requirement& bound) const override {
-    return longest_outage(run, tally_in(copy.simulation().observer.metrics()), copy,
-                          bound.as_duration());
-  }
-  bool only_grows() const override { return true; }
+  return is_under_way ? MetricValue::at_least(longest).because("failover_unfinished",
+                                                               "the run ends without a leader")
+                      : MetricValue::exact(longest);
+}
 
- private:
-  virtual const RequestTally& tally_in(const ClientMetrics& all) const { return all.of(metric_); }
+// If either is only a lower limit, so is the result.
+MetricValue longer_of(const MetricValue& leaderless, const MetricValue& write_outage) {
+  if (!write_outage.is_observed()) return leaderless;
+  MetricValue longer = leaderless.is_exact() ? write_outage : leaderless;
+  longer.value = std::max(leaderless.value, write_outage.value);
+  return longer;
+}
 
-  Metric metric_;
-};
+MetricValue failover_time(const MeasuredRun& run, const Metric& metric) {
+  if (!run.service.has_had_leader()) return no_leader_observed();
+  return longer_of(time_without_leader(run, run.observer.leaders(), run.world.now()),
+                   longest_outage<witnesses_of_leader>(run, metric));
+}
 
-class WriteOutage final : public LongestOutage {
-  using LongestOutage::LongestOutage;
-  const RequestTally& tally_in(const ClientMetrics& all) const override { return all.writes(); }
-};
+MetricValue follow_failover(const MeasuredRun& run, Continuation& copy, const Requirement& bound) {
+  if (!run.service.has_had_leader()) return no_leader_observed();
+  const auto leaderless = [&] {
+    return time_without_leader(run, copy.simulation().observer.leaders(), copy.now());
+  };
+  while (!leaderless().is_exact() && leaderless().value <= bound.bound &&
+         copy.step_towards(bound.as_duration()))
+    continue;
+  const MetricValue write_outage = follow_outage<witnesses_of_leader>(run, copy, bound);
+  return longer_of(leaderless(), write_outage);
+}
 
-const RegisterMetric<LongestOutage> longest_outage_metric(
+const RegisterMetric longest_outage_metric(
     {.info = {.name = "longest_outage",
               .unit = MetricUnit::duration,
               .summary = "The longest downtime: a period in which requests waited or failed, and "
@@ -57,37 +108,33 @@ const RegisterMetric<LongestOutage> longest_outage_metric(
               .shown = MetricShown::after_trouble,
               .is_guardrail = true},
      .rank = 10,
-     .tags = MetricTags::all_but_outcome});
+     .tags = MetricTags::all_but_outcome,
+     .only_grows = true,
+     .value = longest_outage<selected_requests>,
+     .follow = follow_outage<selected_requests>});
 
-const RegisterMetric<WriteOutage> write_outage_metric(
+const RegisterMetric write_outage_metric(
     {.info = {.name = "write_outage",
               .unit = MetricUnit::duration,
               .summary = "The same as longest_outage, for the operations that change data.",
               .shown = MetricShown::on_request},
-     .rank = 20});
+     .rank = 20,
+     .only_grows = true,
+     .value = longest_outage<write_requests>,
+     .follow = follow_outage<write_requests>});
+
+const RegisterMetric failover_time_metric(
+    {.info = {.name = "failover_time",
+              .unit = MetricUnit::duration,
+              .summary = "The longest time without a leader, or write_outage if that is longer; "
+                         "without writes, longest_outage takes that place. A leader is lost when "
+                         "it crashes, freezes, steps down or cannot reach a quorum.",
+              .shown = MetricShown::after_trouble},
+     .rank = 50,
+     .only_grows = true,
+     .is_of_leaders = true,
+     .value = failover_time,
+     .follow = follow_failover});
 
 }  // namespace
-
-MetricValue longest_outage(const MeasuredRun& run, const RequestTally& requests) {
-  if (const std::optional<Duration> length = longest_downtime(run, requests))
-    return requests.is_down() ? unfinished_outage(*length) : MetricValue::exact(*length);
-  if (!requests.selection().has_only_writes) return no_requests();
-  return MetricValue{}.because("no_writes", "no operation changed data",
-                               "add writes to workload.operations");
-}
-
-MetricValue longest_outage(const MeasuredRun& run, const RequestTally& requests, Continuation& copy,
-                           Duration bound) {
-  const std::optional<Duration> within_run = longest_downtime(run, requests);
-  if (!within_run) return longest_outage(run, requests);
-  const auto last = [&] {
-    return requests.final_outage(copy.now(), run.scenario.workload->may_be_over(copy.now()));
-  };
-  while (!last().has_ended && last().outage.downtime() <= bound && copy.step_towards(bound))
-    continue;
-  const Duration length = std::max(*within_run, last().outage.downtime());
-  if (!last().has_ended) return unfinished_outage(length);
-  return last().outlasts_workload ? outlasting_workload(length) : MetricValue::exact(length);
-}
-
 }  // namespace ballast

@@ -5,25 +5,23 @@
 namespace ballast {
 namespace {
 
-class RecoveryAfterHealing final : public RunMetric {
- public:
-  MetricValue value(const MeasuredRun& run) const override {
-    const HealingReport& healing = run.healing;
-    if (healing.recovery_time) return MetricValue::exact(*healing.recovery_time);
-    return healing.at ? MetricValue{}.because("no_answer_after_healing",
-                                              "the run ends before it has recovered")
-                      : MetricValue{}.because("nothing_healed", "no check has healed a quorum",
-                                              R"(add "liveness" to "check")");
-  }
-};
+MetricValue recovery_after_healing(const MeasuredRun& run, const Metric&) {
+  const HealingReport& healing = run.healing;
+  if (healing.recovery_time) return MetricValue::exact(*healing.recovery_time);
+  return healing.at ? MetricValue{}.because("no_answer_after_healing",
+                                            "the run ends before it has recovered")
+                    : MetricValue{}.because("nothing_healed", "no check has healed a quorum",
+                                            R"(add "liveness" to "check")");
+}
 
-const RegisterMetric<RecoveryAfterHealing> recovery_metric(
+const RegisterMetric recovery_metric(
     {.info =
          {"recovery_after_healing", MetricUnit::duration,
           "The time from when the check liveness healed a quorum until a new request succeeded."},
      .rank = 120,
      .is_on_demand = true,
-     .covers_later_phases = true});
+     .covers_later_phases = true,
+     .value = recovery_after_healing});
 
 }  // namespace
 }  // namespace ballast

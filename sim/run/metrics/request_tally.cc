@@ -37,14 +37,14 @@ void RequestTally::follow_outage(const HistoryLine& line) {
 void RequestTally::end_duration(Time now, const Period& asking, std::uint64_t begun,
                                 bool may_be_over) {
   selected_.close(asking);
-  End& end = end_.emplace(End{now, begun, outages_});
+  End& end = end_.emplace(End{now, begun, outages_.longest(now)});
   end.open_requests = {.count = outages_.open_requests(), .availability = empty_availability_};
   const std::optional<Outage> last = outages_.ongoing(now);
   if (!last) {
     end.ended_outage.emplace();
   } else if (last->to == now || (!may_be_over && selection_.has_time(now))) {
     const std::uint64_t unserved = begun_ - requests().answered.count();
-    end.is_conclusive = outages_.longest(now)->is_final ||
+    end.is_conclusive = end.longest_outage->is_final ||
                         is_streak_significant(last->requests, unserved, begun_, begun_);
   }
 }

@@ -51,7 +51,7 @@ class RequestTally {
   Time down_since() const { return outages_.down_since(); }
 
   // All further functions REQUIRE end_duration().
-  const OutageTracker& outages_within_duration() const { return end_.value().outages; }
+  const std::optional<Outage>& longest_outage() const { return end_.value().longest_outage; }
   const OpenRequests& open_requests() const { return end_.value().open_requests; }
   // Whether the service is down at the end. A request that merely waits is not enough.
   bool is_down() const;
@@ -61,7 +61,7 @@ class RequestTally {
   struct End {
     Time at;
     std::uint64_t begun = 0;  // A request with a lower number has begun within the duration.
-    OutageTracker outages;
+    std::optional<Outage> longest_outage;  // Of one that is under way, only the part so far counts.
     // The outage that was under way is more than bad luck, should its requests fail.
     bool is_conclusive = false;
     bool has_overdue_request = false;

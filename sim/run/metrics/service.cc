@@ -9,7 +9,7 @@
 namespace ballast {
 
 Service::Service(const RunView& run)
-    : observer_(run.observer),
+    : run_(run),
       is_in_service_(run.scenario.groups.size() + 1, !run.scenario.workload),
       failovers_(run.observer.leaders().failovers(run.world.now())) {
   const Scenario& scenario = run.scenario;
@@ -20,16 +20,16 @@ Service::Service(const RunView& run)
       is_in_service_[static_cast<std::size_t>(group - scenario.groups.data())] = true;
   }
   if (std::count(is_in_service_.begin(), is_in_service_.end(), false) > 0)
-    add_communicating_groups(run.world);
+    add_communicating_groups();
   std::erase_if(failovers_, [&](const Failover& each) { return !has_node(each.old_leader); });
 }
 
 // Adds each group that has exchanged a message with the service, until no more are found.
-void Service::add_communicating_groups(const World& world) {
+void Service::add_communicating_groups() {
   std::set<std::pair<std::size_t, std::size_t>> communicating_pairs;
-  for (const auto& [from, to] : world.network().used_links()) {
-    if (std::max(from, to).value <= world.node_count())
-      communicating_pairs.emplace(observer_.group_of(from), observer_.group_of(to));
+  for (const auto& [from, to] : run_.world.network().used_links()) {
+    if (std::max(from, to).value <= run_.world.node_count())
+      communicating_pairs.emplace(run_.observer.group_of(from), run_.observer.group_of(to));
   }
   for (bool has_grown = true; std::exchange(has_grown, false);) {
     for (const auto& [a, b] : communicating_pairs) {
@@ -40,8 +40,26 @@ void Service::add_communicating_groups(const World& world) {
 }
 
 bool Service::has_had_leader() const {
-  return std::ranges::any_of(observer_.leaders().tenures(),
+  return std::ranges::any_of(run_.observer.leaders().tenures(),
                              [&](const Tenure& each) { return has_node(each.node); });
+}
+
+std::vector<CatchUpTracker::Lag> Service::lags_in(const CatchUps& trackers) const {
+  std::vector<CatchUpTracker::Lag> lags;
+  for (std::size_t group = 0; group < run_.scenario.groups.size(); ++group) {
+    if (has_group(group)) lags.append_range(trackers.of_group(group).lags());
+  }
+  return lags;
+}
+
+// Some entry is on its way in most healthy runs, and gets as much time as a request does.
+std::vector<CatchUpTracker::Lag> Service::lasting_lags() const {
+  const Duration timeout = run_.scenario.workload ? run_.scenario.workload->timeout : Duration{};
+  std::vector<CatchUpTracker::Lag> lags = lags_in(run_.simulation.catch_ups);
+  std::erase_if(lags, [&](const CatchUpTracker::Lag& each) {
+    return !each.is_recovering && run_.world.now() - each.since <= timeout;
+  });
+  return lags;
 }
 
 bool may_hide_protocol(const NodeGroup& group) {

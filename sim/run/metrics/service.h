@@ -14,16 +14,20 @@ class Service {
   explicit Service(const RunView& run);
 
   bool has_group(std::size_t group) const { return is_in_service_[group]; }
-  bool has_node(NodeId node) const { return is_in_service_[observer_.group_of(node)]; }
+  bool has_node(NodeId node) const { return is_in_service_[run_.observer.group_of(node)]; }
   // Whether a node of the service has been seen to lead.
   bool has_had_leader() const;
   // Returns the failovers that the service's groups have had so far.
   const std::vector<Failover>& failovers() const { return failovers_; }
+  // Returns the replicas of the service that are behind, in the run or in its copy.
+  std::vector<CatchUpTracker::Lag> lags_in(const CatchUps& trackers) const;
+  // Returns those of the run that are behind by more than is usual.
+  std::vector<CatchUpTracker::Lag> lasting_lags() const;
 
  private:
-  void add_communicating_groups(const World& world);
+  void add_communicating_groups();
 
-  const RunObserver& observer_;
+  const RunView run_;
   // Whether each group is part of the service. A last entry, always true, stands for the clients.
   std::vector<bool> is_in_service_;
   std::vector<Failover> failovers_;

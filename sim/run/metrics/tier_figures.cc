@@ -44,40 +44,39 @@ bool is_of_answers(MetricUnit unit) {
 
 // A figure with a selection has a meter of its own.
 template <TierFigure Figure>
-class OfTier final : public RunMetric, public RunListener {
+class OfTier final : public ListeningMetric {
  public:
-  OfTier(const RunView& run, const Metric& metric)
-      : group_(metric.figure().substr(0, metric.figure().rfind('.'))) {
+  OfTier(const RunView& run, const Metric& metric) : ListeningMetric(run, metric) {
     const bool has_warmup = is_of_answers(metric.unit) && run.scenario.measured_from() > Time{};
     if ((!metric.selection().empty() || has_warmup) && run.scenario.workload)
-      meter_.emplace(run.scenario, selection_of(metric.selection(), run.scenario));
+      meter_.emplace(run.scenario, selection_);
   }
 
   OccurrenceMask wants() const override { return meter_ ? meter_->wants() : 0; }
   void see(const Occurrence& seen, const World& world) override { meter_->see(seen, world); }
 
   MetricValue value(const MeasuredRun& run) const override {
+    const std::string group(metric_.figure().substr(0, metric_.figure().rfind('.')));
     const std::vector<TierReport>& tiers = meter_ ? meter_->reports(run.world) : run.tiers;
-    const auto tier = std::ranges::find(tiers, group_, &TierReport::group);
+    const auto tier = std::ranges::find(tiers, group, &TierReport::group);
     if (tier != tiers.end()) return Figure(*tier, run);
     return MetricValue{}.because(
-        "no_such_tier", formatted("no request of the workload leads to {}", in_quotes(group_)));
+        "no_such_tier", formatted("no request of the workload leads to {}", in_quotes(group)));
   }
 
  private:
-  std::string group_;
   std::optional<TierMeter> meter_;
 };
 
 template <TierFigure Figure>
-struct RegisterTierFigure : RegisterMetric<OfTier<Figure>> {
+struct RegisterTierFigure : RegisterMetric {
   explicit RegisterTierFigure(const MetricInfo& info)
-      : RegisterMetric<OfTier<Figure>>(
-            {.info = info,
-             .rank = 200,
-             .needs = MetricNeeds::tiers,
-             .tags = is_of_answers(info.unit) ? MetricTags::all : MetricTags::none,
-             .is_on_demand = true}) {}
+      : RegisterMetric({.info = info,
+                        .rank = 200,
+                        .needs = MetricNeeds::tiers,
+                        .tags = is_of_answers(info.unit) ? MetricTags::all : MetricTags::none,
+                        .is_on_demand = true,
+                        .make = make_listening<OfTier<Figure>>}) {}
 };
 
 const RegisterTierFigure<requests_of> tier_requests(

@@ -7,9 +7,9 @@ namespace ballast {
 namespace {
 
 template <Resource Which>
-class Utilisation final : public RunMetric, public RunListener {
+class Utilisation final : public ListeningMetric {
  public:
-  Utilisation(const RunView& run, const Metric&) : run_(run) {}
+  using ListeningMetric::ListeningMetric;
 
   // The idle time before the first request, and after the last one of a finite workload, would
   // make each server look less busy.
@@ -35,28 +35,31 @@ class Utilisation final : public RunMetric, public RunListener {
     return busiest_since(since_, run_.scenario, run_.world)[static_cast<std::size_t>(Which)];
   }
 
-  const RunView run_;
   UsageMark since_;
   std::optional<BusiestNode> until_last_request_;
 };
 
+template <Resource Which>
 ServiceMetric utilisation_metric(std::string_view name, std::string_view summary) {
-  return {.info = {name, MetricUnit::share, summary}, .rank = 110, .is_on_demand = true};
+  return {.info = {name, MetricUnit::share, summary},
+          .rank = 110,
+          .is_on_demand = true,
+          .make = make_listening<Utilisation<Which>>};
 }
 
-const RegisterMetric<Utilisation<Resource::cpu>> cpu_utilisation(utilisation_metric(
+const RegisterMetric cpu_utilisation(utilisation_metric<Resource::cpu>(
     "cpu_utilisation",
     "The share of the workload's time for which the busiest server's CPU was busy."));
-const RegisterMetric<Utilisation<Resource::nic>> nic_utilisation(utilisation_metric(
+const RegisterMetric nic_utilisation(utilisation_metric<Resource::nic>(
     "nic_utilisation",
     "The share of the workload's time for which the busiest server's NIC was busy."));
-const RegisterMetric<Utilisation<Resource::disk>> disk_utilisation(utilisation_metric(
+const RegisterMetric disk_utilisation(utilisation_metric<Resource::disk>(
     "disk_utilisation",
     "The share of the workload's time for which the busiest server's disk was busy."));
-const RegisterMetric<Utilisation<Resource::workers>> workers_utilisation(
-    utilisation_metric("workers_utilisation",
-                       "The share of the workload's time for which the busiest server's workers "
-                       "were busy, if it declares their capacity."));
+const RegisterMetric workers_utilisation(utilisation_metric<Resource::workers>(
+    "workers_utilisation",
+    "The share of the workload's time for which the busiest server's workers were busy, if it "
+    "declares their capacity."));
 
 }  // namespace
 }  // namespace ballast
