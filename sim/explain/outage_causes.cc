@@ -5,7 +5,6 @@
 
 #include "sim/explain/explanation.h"
 #include "sim/explain/needs.h"
-#include "sim/explain/partial_outages.h"
 #include "sim/run/explainer.h"
 
 namespace ballast {

@@ -2,11 +2,144 @@
 #include <algorithm>
 
 #include "sim/explain/explanation.h"
-#include "sim/explain/partial_outages.h"
 #include "sim/run/explainer.h"
 
 namespace ballast {
 namespace {
+
+// Visits the sets to which a request belongs, except that of all requests.
+void for_each_set(const ClientOperation& op, const RequestClasses& classes, const auto& visit) {
+  using Kind = RequestSet::Kind;
+  if (is_write(op.operation)) visit(RequestSet{Kind::writes});
+  visit(RequestSet{Kind::operation, static_cast<std::uint64_t>(op.operation)});
+  if (const auto shard = classes.class_of(op.operation, op.key).shard)
+    visit(RequestSet{Kind::shard, *shard});
+  visit(RequestSet{Kind::client, op.client.value});
+}
+
+// Tracks the outages that hit only the writes, one kind of operation, one shard or one client.
+//
+// Each of these sets has outages as measure/outages.h defines them. One is partial if other
+// requests succeed meanwhile, too many for bad luck to explain it, and if no outage of the whole
+// service makes up the greater part of it.
+class PartialOutages {
+ public:
+  explicit PartialOutages(const Scenario& scenario) : request_classes_(scenario) {
+    const std::optional<Workload>& workload = scenario.workload;
+    if (workload && workload->is_closed_loop()) closed_loop_clients_ = workload->clients;
+  }
+
+  // `service_outage` is the outage of the whole service that this line ends, or null.
+  void record(const HistoryLine& line, const Outage* service_outage) {
+    if (service_outage != nullptr) note_service_outage(*service_outage);
+    const RequestCounts after{total_counts_.begun + line.invocation,
+                              total_counts_.succeeded + (line.what() == RequestEvent::succeeded)};
+    for_each_set(*line.operation, request_classes_, [&](const RequestSet& set) {
+      RequestSetState& state = sets_[set];
+      if (!state.outages.ongoing(line.at())) state.at_outage_start = total_counts_;
+      if (const Outage* ended = state.outages.record(line.what(), line.at())) {
+        keep_if_worst(set, *ended, total_counts_, state);
+        state.at_outage_start = after;
+        state.failures.clear();
+      } else if (line.what() == RequestEvent::failed) {
+        state.at_last_failure = after;
+        ++state.failures[line.failure];
+      }
+    });
+    total_counts_ = after;
+  }
+
+  // Returns the partial outage that hit the most requests, and prefers one in which some failed.
+  // `service_outage` is the ongoing outage of the whole service. Call this once, at the end.
+  std::optional<OutageReport> worst(Time now, const std::optional<Outage>& service_outage) {
+    if (service_outage) note_service_outage(*service_outage);
+    std::vector<std::pair<RequestSet, CandidateOutage>> found;
+    for (auto& [set, state] : sets_) {
+      if (const std::optional<Outage> ongoing = state.outages.ongoing(now))
+        keep_if_worst(set, *ongoing, ongoing->to == now ? total_counts_ : state.at_last_failure,
+                      state);
+      // The test is repeated, because a streak is more likely to be chance in a longer run.
+      if (state.worst && is_significant(*state.worst)) found.emplace_back(set, *state.worst);
+    }
+    if (found.empty()) return std::nullopt;
+    const auto [set, worst] =
+        std::ranges::max(found, {}, [](const auto& each) { return each.second.severity(); });
+    OutageReport report{set, worst.outage, worst.failures, worst.during_outage.succeeded};
+    for (const auto& [other, candidate] : found) {
+      report.other_affected_sets += other != set && other.kind == set.kind &&
+                                    candidate.outage.overlap(worst.outage) > Duration{};
+    }
+    return report;
+  }
+
+ private:
+  // The requests of all sets together.
+  struct RequestCounts {
+    std::uint64_t begun = 0;
+    std::uint64_t succeeded = 0;
+  };
+  struct CandidateOutage {
+    Outage outage;
+    RequestCounts during_outage;
+    FailureCounts failures = {};
+    // A client of a closed loop sends nothing while it waits, so its outage may have only one
+    // request. This estimates how many it would have sent, from the mean of the other clients.
+    std::uint64_t unsent_requests = 0;
+
+    std::pair<bool, std::uint64_t> severity() const {
+      return {outage.failures > 0, outage.requests + unsent_requests};
+    }
+  };
+  struct RequestSetState {
+    OutageTracker outages;
+    RequestCounts at_outage_start;
+    RequestCounts at_last_failure;
+    FailureCounts failures;  // These are those since the last success.
+    std::optional<CandidateOutage> worst;
+  };
+
+  void note_service_outage(const Outage& outage) {
+    while (!longest_service_outages_.empty() &&
+           longest_service_outages_.back().length() <= outage.length())
+      longest_service_outages_.pop_back();
+    longest_service_outages_.push_back(outage);
+  }
+
+  void keep_if_worst(const RequestSet& set, const Outage& outage, const RequestCounts& at_end,
+                     RequestSetState& state) const {
+    CandidateOutage candidate{outage,
+                              {at_end.begun - state.at_outage_start.begun,
+                               at_end.succeeded - state.at_outage_start.succeeded}};
+    if (candidate.during_outage.succeeded == 0) return;
+    if (set.kind == RequestSet::Kind::client && closed_loop_clients_ > 1 &&
+        outage.pause == Duration{})
+      candidate.unsent_requests = candidate.during_outage.succeeded / (closed_loop_clients_ - 1);
+    if (state.worst && candidate.severity() <= state.worst->severity()) return;
+    // An outage is not partial if the whole service was down for more than half of it.
+    const auto service_outage =
+        std::ranges::upper_bound(longest_service_outages_, outage.from, {}, &Outage::to);
+    if (service_outage != longest_service_outages_.end() &&
+        service_outage->overlap(outage) > outage.downtime() / 2)
+      return;
+    if (is_significant(candidate)) state.worst.emplace(candidate).failures = state.failures;
+  }
+
+  bool is_significant(const CandidateOutage& candidate) const {
+    const std::uint64_t begun = candidate.during_outage.begun + candidate.unsent_requests;
+    const std::uint64_t succeeded = candidate.during_outage.succeeded;
+    const std::uint64_t streak = candidate.outage.requests + candidate.unsent_requests;
+    const std::uint64_t unserved = std::max(streak, begun - std::min(begun, succeeded));
+    return is_streak_significant(streak, unserved, begun, total_counts_.begun);
+  }
+
+  RequestClasses request_classes_;
+  std::uint32_t closed_loop_clients_ = 0;
+  std::map<RequestSet, RequestSetState> sets_;
+  RequestCounts total_counts_;
+  // The outages of the whole service that no later one exceeds, in the order of time. The first
+  // that ends after some moment is thus the longest since then.
+  std::vector<Outage> longest_service_outages_;
+};
 
 // Whether requests failed in the outage. If it lasts to the end of the run, the open requests that
 // are going to fail count too.
@@ -40,7 +173,7 @@ class Outages final : public Explainer, public RunListener {
   }
 
   void line(const HistoryLine& line) override {
-    const Outage* ended = outages_.record(line.what(), line.at());
+    const Outage* ended = line.what() == RequestEvent::succeeded ? &outages_.last_ended() : nullptr;
     partial_outages_.record(line, ended);
     if (line.what() == RequestEvent::failed) ++failures_since_success_[line.failure];
     if (ended == nullptr || failures_since_success_.empty()) return;
@@ -135,7 +268,8 @@ class Outages final : public Explainer, public RunListener {
       report.tcp_backoff_until = until;
   }
 
-  OutageTracker outages_;
+  // It has taken each line before the listeners get it.
+  const OutageTracker& outages_ = run_.observer.metrics().all().outages();
   PartialOutages partial_outages_{run_.scenario};
   FailureCounts failures_since_success_;
   // Has the outages that were the longest when they ended. The key is the start.
@@ -153,4 +287,11 @@ class Outages final : public Explainer, public RunListener {
 const RegisterExplainer<Outages> outages_explainer(10);
 
 }  // namespace
+
+bool belongs_to(const ClientOperation& op, const RequestSet& set, const RequestClasses& classes) {
+  bool belongs = set.kind == RequestSet::Kind::all;
+  for_each_set(op, classes, [&](const RequestSet& each) { belongs |= each == set; });
+  return belongs;
+}
+
 }  // namespace ballast

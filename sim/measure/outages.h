@@ -59,6 +59,8 @@ class OutageTracker {
     return ongoing_ && !is_abandoned_ ? ongoing_->from + ongoing_->pause : Time::max();
   }
   std::uint64_t open_requests() const { return open_; }
+  // Returns the outage that the latest success has ended.
+  const Outage& last_ended() const { return ended_; }
   // Both include the ongoing outage, and return nothing if there was none.
   std::optional<Outage> longest(Time now) const;
   std::optional<Outage> longest_after_first_success(Time now) const;

@@ -48,6 +48,7 @@ class RequestTally {
   std::uint64_t begun() const { return begun_; }
   Time last_failure() const { return last_failure_; }
   const LatestRequest& latest_request() const { return latest_request_; }
+  const OutageTracker& outages() const { return outages_; }
   Time down_since() const { return outages_.down_since(); }
 
   // All further functions REQUIRE end_duration().
