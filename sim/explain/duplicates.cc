@@ -25,14 +25,14 @@ class Duplicates final : public Explainer {
     const std::optional<SuspectedDuplicate> suspect = outcome.evidence.suspect;
     if (!suspect || outcome.violations.empty()) return;
     Violation& violation = outcome.violations.front();
-    const auto compare = [&](std::uint64_t variation) {
-      Trial both{.fails_without = fails(violation, *suspect, variation, /*has_duplicate=*/false)};
-      if (variation > 0) both.fails_with = fails(violation, *suspect, variation, true);
-      return both;
+    const auto fails_without = [&](const std::vector<RequestId>& left_out,
+                                   std::uint64_t variation) {
+      return fails(violation, *suspect, variation, /*has_duplicate=*/left_out.empty());
     };
-    const Need need = need_of(compare, confirmations_of_duplicate);
+    const auto needed =
+        needed_among(std::vector{suspect->request}, fails_without, confirmations_of_duplicate);
     outcome.evidence.suspect.reset();
-    if (need != Need::needed) return;
+    if (needed.empty()) return;
     violation.code = name_of(history::ObjectAnomaly::duplicate_execution);
     violation.sentence = suspect->sentence;
     outcome.evidence.duplicate_arrivals = suspect->arrivals;

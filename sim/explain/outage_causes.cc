@@ -19,47 +19,50 @@ constexpr std::uint64_t max_rerun_events = 4 * max_repeated_events;
 
 constexpr std::uint64_t confirmations = 2;
 
+using Suspects = std::span<const OutageCause>;
+
 // A rerun that measures its longest outage within the period of a reported one. A copy goes on from
 // where the original stands.
 class Rerun final : private RunListener {
  public:
   Rerun(const RunView& run, const OutageReport& report)
-      : simulation_(run.scenario, run.demands.for_measuring(), {}),
-        max_events_(std::min(run.scenario.budget.events, max_rerun_events)),
-        request_classes_(run.scenario),
-        report_(report) {
+      : scenario_(run.scenario),
+        report_(report),
+        simulation_(scenario_, run.demands.for_measuring(), {}) {
     simulation_.observer.listen(*this);
     simulation_.boot();
   }
   Rerun(const Rerun& other)
       : RunListener(),
-        simulation_(other.simulation_),
-        max_events_(other.max_events_),
-        request_classes_(other.request_classes_),
+        scenario_(other.scenario_),
         report_(other.report_),
+        simulation_(other.simulation_),
+        request_classes_(other.request_classes_),
         outages_(other.outages_),
         longest_downtime_(other.longest_downtime_) {
     simulation_.observer.listen(*this);
-  }
-
-  void cancel(std::size_t fault) { simulation_.injector.cancel(fault); }
-  void reseed(std::uint64_t seed) {
-    simulation_.world.reseed(seed);
-    simulation_.injector.reseed(seed);
   }
 
   // Returns false if a failed assertion or the budget has ended the rerun earlier.
   bool run_until(Time last) {
     const Counters& counters = simulation_.world.counters();
     while (simulation_.observer.violations().empty() &&
-           std::max(counters.events, counters.sent) < max_events_) {
+           std::max(counters.events, counters.sent) <
+               std::min(scenario_.budget.events, max_rerun_events)) {
       if (simulation_.step(last) == Simulation::Step::idle) return true;
     }
     return false;
   }
 
-  // Returns nothing if the rerun ends too early to tell.
-  std::optional<Duration> finish() {
+  // Returns nothing if the rerun ends too early to tell. A new seed takes over only when the first
+  // fault has fired, so that it hits the same nodes.
+  std::optional<Duration> finish(Suspects left_out, Time first_at, std::uint64_t variation) {
+    for (const OutageCause& each : left_out) simulation_.injector.cancel(each.fault);
+    if (!run_until(first_at)) return std::nullopt;
+    if (variation > 0) {
+      simulation_.world.reseed(mix(scenario_.seed) + variation);
+      simulation_.injector.reseed(mix(scenario_.seed) + variation);
+    }
     if (!run_until(report_.outage.to)) return std::nullopt;
     if (const std::optional<Outage> ongoing = outages_.ongoing(report_.outage.to))
       measure(*ongoing);
@@ -77,10 +80,10 @@ class Rerun final : private RunListener {
         std::max(longest_downtime_, std::min(outage.downtime(), outage.overlap(report_.outage)));
   }
 
-  Simulation simulation_;
-  std::uint64_t max_events_;
-  RequestClasses request_classes_;
+  const Scenario& scenario_;
   const OutageReport& report_;
+  Simulation simulation_;
+  RequestClasses request_classes_{scenario_};
   OutageTracker outages_;
   Duration longest_downtime_;
 };
@@ -104,7 +107,6 @@ std::vector<OutageCause> suspects_of(const Outage& outage, const RunView& run) {
 // halves it.
 class CauseSearch {
  public:
-  using Suspects = std::span<const OutageCause>;
   CauseSearch(const RunView& run, OutageReport& report) : run_(run), report_(report) {}
 
   void test(Suspects suspects) {
@@ -122,24 +124,18 @@ class CauseSearch {
  private:
   // Sets `remaining` to the length of the outage without the faults, under the original seed.
   bool is_needed(Suspects faults, Duration& remaining) {
+    const Time first_at = run_.injector.history()[faults.front().first_firing].fault.at;
     const auto compare = [&](std::uint64_t variation) -> Trial {
-      const auto with = variation == 0 ? report_.outage.downtime() : rerun(faults, variation, true);
-      const auto without = with ? rerun(faults, variation, false) : std::nullopt;
+      const auto rerun = [&](Suspects left_out) {
+        return Rerun(checkpoint_before(first_at)).finish(left_out, first_at, variation);
+      };
+      const auto with = variation == 0 ? report_.outage.downtime() : rerun({});
+      const auto without = with ? rerun(faults) : std::nullopt;
       if (!without) return {};
       if (variation == 0) remaining = *without;
       return {.fails_without = *without >= *with / 2};
     };
     return need_of(compare, confirmations) == Need::needed;
-  }
-
-  // A new seed takes over only when the first fault has fired, so that it hits the same nodes.
-  std::optional<Duration> rerun(Suspects faults, std::uint64_t variation, bool has_faults) {
-    const Time first_at = run_.injector.history()[faults.front().first_firing].fault.at;
-    Rerun copy(checkpoint_before(first_at));
-    for (const OutageCause& each : has_faults ? Suspects{} : faults) copy.cancel(each.fault);
-    if (!copy.run_until(first_at)) return std::nullopt;
-    if (variation > 0) copy.reseed(mix(run_.scenario.seed) + variation);
-    return copy.finish();
   }
 
   // The faults are mostly tested in the order of time, so one checkpoint moves along with them.
