@@ -73,9 +73,8 @@ std::optional<Blockage> blockage_of(const Group& group, const Voters* voters,
 
 std::vector<Blockage> blockages_at(const RunView& run, Time at, const std::vector<Voters>& voters) {
   const Scenario& scenario = run.scenario;
-  const auto target =
-      std::ranges::find(scenario.groups, scenario.workload->target, &NodeGroup::name);
-  if (target == scenario.groups.end()) return {};
+  const NodeGroup* target = scenario.find_group(scenario.workload->target);
+  if (target == nullptr) return {};
   const ActiveFaults faults(run.observer.checks().faults(), at);
   const std::vector<Group> groups = scenario.node_groups();
   const auto index = [&](const NodeGroup* group) {
@@ -92,15 +91,15 @@ std::vector<Blockage> blockages_at(const RunView& run, Time at, const std::vecto
         group->forwards() || group->algorithm->options(group->config).capacity() > 0;
     std::optional<Blockage> own =
         blockage_of(members, is_stateless ? nullptr : &voters[index(group)], faults);
-    if (group == &*target && own) return {*own};
-    if (!own && group != &*target && faults.disconnects(groups[index(&*target)], members))
+    if (group == target && own) return {*own};
+    if (!own && group != target && faults.disconnects(groups[index(target)], members))
       own = Blockage{Blockage::Kind::group_cut_off, members.name};
     if (group->forwards()) continue;
     can_any_serve |= !own;
     if (own) blockages.push_back(std::move(*own));
   }
   if (!blockages.empty() && !can_any_serve) return blockages;
-  if (faults.disconnects(groups.back(), groups[index(&*target)]))
+  if (faults.disconnects(groups.back(), groups[index(target)]))
     return {{Blockage::Kind::clients_cut_off, target->name}};
   for (const NodeId node : faults.overloaded_nodes) {
     if (nodes_on_request_path.contains(node))

@@ -130,8 +130,8 @@ class SlowRequestMeter final : public Explainer, public RunListener {
 namespace {
 
 std::string setting_behind(TimeSpent spent, const std::string& place, const Scenario& scenario) {
-  const auto group = std::ranges::find(scenario.groups, place, &NodeGroup::name);
-  if (spent != TimeSpent::waiting || group == scenario.groups.end()) return {};
+  const NodeGroup* group = scenario.find_group(place);
+  if (spent != TimeSpent::waiting || group == nullptr) return {};
   const std::string_view option = group->traits().queueing_option;
   return option.empty() ? "" : formatted("nodes.{}.config.{}", place, option);
 }

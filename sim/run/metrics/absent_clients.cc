@@ -56,10 +56,10 @@ void AbsentClients::after_faults() {
   }
   const bool was_absent = !absences_.empty() && absences_.back().to == Time::max();
   if (was_absent && has_client) absences_.back().to = world.now();
-  if (!was_absent && !has_client) absences_.push_back({world.now()});
+  if (!was_absent && !has_client) absences_.push_back({world.now(), Time::max()});
 }
 
-bool AbsentClients::has_other_fault_in(const Absence& absence) const {
+bool AbsentClients::has_other_fault_in(const Period& absence) const {
   return std::ranges::any_of(run_.injector.history(), [&](const FaultRecord& each) {
     const Fault& fault = each.fault;
     const Duration usual = has_duration(fault.action) ? Duration::max() : Duration{};
@@ -70,7 +70,7 @@ bool AbsentClients::has_other_fault_in(const Absence& absence) const {
 }
 
 std::optional<Note> AbsentClients::why_blind() const {
-  for (const Absence& each : absences_) {
+  for (const Period& each : absences_) {
     const Workload& workload = *run_.scenario.workload;
     if (each.to <= run_.simulation.workload_start ||
         each.from >= std::min(end_of_asking(workload), run_.world.now()))

@@ -22,15 +22,12 @@ class AbsentClients {
   std::optional<Note> why_blind() const;
 
  private:
-  struct Absence {
-    Time from;
-    Time to = Time::max();
-  };
-  bool has_other_fault_in(const Absence& absence) const;
+  bool has_other_fault_in(const Period& absence) const;
 
   const RunView run_;
   std::vector<NodeId> clients_;
-  std::vector<Absence> absences_;  // In these, none of those clients has run.
+  // In these, none of those clients has run. One that goes on ends at Time::max().
+  std::vector<Period> absences_;
   bool has_lost_client_ = false;
 };
 

@@ -4,7 +4,9 @@ namespace ballast {
 
 RequestTally::RequestTally(const RequestSelection& selection,
                            const AvailabilityTally& empty_availability)
-    : selection_(selection), selected_{selection}, empty_availability_(empty_availability) {}
+    : selection_(selection),
+      selected_{selection},
+      open_requests_{.availability = empty_availability} {}
 
 void RequestTally::record(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
@@ -14,11 +16,11 @@ void RequestTally::record(const HistoryLine& line) {
   if (line.failure) {
     ++failures_[line.failure];
     failing_clients_.insert(op.client);
-    if (end_) ++end_->open_requests.failures;
+    if (end_) ++open_requests_.failures;
     if (!end_) last_failure_ = op.returned;
   }
   if (!end_ || line.is_abandoned) return;
-  AvailabilityTally& availability = end_->open_requests.availability;
+  AvailabilityTally& availability = open_requests_.availability;
   availability.add(availability.is_good(op.succeeded(), op.returned - op.invoked),
                    end_->at - op.invoked);
 }
@@ -38,7 +40,7 @@ void RequestTally::end_duration(Time now, const Period& asking, std::uint64_t be
                                 bool may_be_over) {
   selected_.close(asking);
   End& end = end_.emplace(End{now, begun, outages_.longest(now)});
-  end.open_requests = {.count = outages_.open_requests(), .availability = empty_availability_};
+  open_requests_.count = outages_.open_requests();
   const std::optional<Outage> last = outages_.ongoing(now);
   if (!last) {
     end.ended_outage.emplace();
@@ -51,17 +53,17 @@ void RequestTally::end_duration(Time now, const Period& asking, std::uint64_t be
 
 void RequestTally::give_up(const ClientOperation& op, Time now, Guess guess) {
   if (!selects(op)) return;
-  OpenRequests& open = end_.value().open_requests;
-  open.are_estimated = true;
-  end_->has_overdue_request |= guess == Guess::is_overdue;
+  open_requests_.are_estimated = true;
+  end_.value().has_overdue_request |= guess == Guess::is_overdue;
   if (guess == Guess::fails) {
     ClientOperation ended = op;
     ended.returned = now;
     record({.operation = &ended,
             .event = {},
             .failure = {FailureCause::of(FailureReason::unfinished), op.client}});
-  } else if (guess == Guess::is_overdue || now - op.invoked > open.availability.latency_limit) {
-    open.availability.add(false, end_->at - op.invoked);
+  } else if (guess == Guess::is_overdue ||
+             now - op.invoked > open_requests_.availability.latency_limit) {
+    open_requests_.availability.add(false, end_->at - op.invoked);
   }
 }
 

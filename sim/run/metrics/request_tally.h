@@ -53,7 +53,7 @@ class RequestTally {
 
   // All further functions REQUIRE end_duration().
   const std::optional<Outage>& longest_outage() const { return end_.value().longest_outage; }
-  const OpenRequests& open_requests() const { return end_.value().open_requests; }
+  const OpenRequests& open_requests() const { return open_requests_; }
   // Whether the service is down at the end. A request that merely waits is not enough.
   bool is_down() const;
   FinalOutage final_outage(Time now, bool may_be_over) const;
@@ -66,7 +66,6 @@ class RequestTally {
     // The outage that was under way is more than bad luck, should its requests fail.
     bool is_conclusive = false;
     bool has_overdue_request = false;
-    OpenRequests open_requests = {};
     std::optional<Outage> ended_outage = {};  // It is empty while that outage goes on.
   };
 
@@ -77,7 +76,7 @@ class RequestTally {
 
   RequestSelection selection_;
   SelectedRequests selected_;
-  AvailabilityTally empty_availability_;
+  OpenRequests open_requests_;
   FailureCounts failures_;
   std::set<NodeId> failing_clients_;
   std::uint64_t begun_ = 0;
