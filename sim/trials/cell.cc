@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <tuple>
 
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
@@ -23,6 +24,24 @@ void add_sorted(std::vector<T>& sum, const std::vector<T>& more, const auto& key
   }
 }
 
+auto key_of(const ClaimTotal& total) { return std::tie(total.kind, total.name); }
+auto rank_of(const ClaimTotal& total) { return std::pair(total.worst, !total.is_expected); }
+
+void add_claim(ClaimTotal& total, const ClaimTotal& more) {
+  total.met += more.met;
+  total.exempt += more.exempt;
+  total.starved += more.starved;
+  if (rank_of(more) > rank_of(total)) {
+    total.worst = more.worst;
+    total.is_expected = more.is_expected;
+    total.runs_with_worst = more.runs_with_worst;
+    total.first_with_worst = more.first_with_worst;
+  } else if (rank_of(more) == rank_of(total)) {
+    total.runs_with_worst += more.runs_with_worst;
+    keep_earliest(total.first_with_worst, more.first_with_worst);
+  }
+}
+
 void add_undecided(UndecidedTotal& sum, const UndecidedTotal& more) {
   sum.runs += more.runs;
   if (more.first.run < sum.first.run) sum.first = more.first;
@@ -35,7 +54,7 @@ void add_lists(CellTotals& sum, const CellTotals& more) {
   add_sorted(sum.undecided_checks, more.undecided_checks, &UndecidedTotal::name, add_undecided);
   add_sorted(sum.inexact_metrics, more.inexact_metrics, &UndecidedTotal::name, add_undecided);
   add_sorted(sum.warnings, more.warnings, std::identity{}, [](const Note&, const Note&) {});
-  add_claims(sum.claims, more.claims);
+  add_sorted(sum.claims, more.claims, key_of, add_claim);
   add_goals(sum.goals, more.goals);
   if (sum.runs() == 0) sum.unused_files_and_patterns = more.unused_files_and_patterns;
   std::erase_if(sum.unused_files_and_patterns, [&](const std::string& each) {
@@ -47,6 +66,17 @@ void add_lists(CellTotals& sum, const CellTotals& more) {
 
 void keep_earliest(std::optional<ExampleRun>& kept, const std::optional<ExampleRun>& other) {
   if (other && (!kept || other->run < kept->run)) kept = other;
+}
+
+void join_claims(std::vector<ClaimTotal>& of_seed, const std::vector<ClaimTotal>& more) {
+  for (const ClaimTotal& each : more) {
+    const auto known = std::ranges::find(of_seed, key_of(each), key_of);
+    if (known == of_seed.end()) {
+      of_seed.push_back(each);
+    } else if (rank_of(each) > rank_of(*known)) {
+      *known = each;
+    }
+  }
 }
 
 std::string GoalTotal::label() const {

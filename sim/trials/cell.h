@@ -8,10 +8,57 @@
 #include <vector>
 
 #include "sim/base/note.h"
+#include "sim/run/claim.h"
 #include "sim/run/run.h"
-#include "sim/trials/claim_totals.h"
+#include "sim/trials/cell_plan.h"
 
 namespace ballast {
+
+// The first run with some outcome, kept as an example.
+struct ExampleRun {
+  std::uint64_t run = 0;
+  std::uint64_t seed = 0;
+  std::string sentence;
+  std::string failure;  // A violated run has its failure_id() here.
+  // If the sentence describes a violation, or says why a run is inconclusive or a check is
+  // undecided, this is its code.
+  std::string code = {};
+  RunVariant variant = {};
+  static constexpr auto fields = Fields{field("run", &ExampleRun::run).needed(),
+                                        field("seed", &ExampleRun::seed).needed(),
+                                        field("sentence", &ExampleRun::sentence).needed(),
+                                        field("failure", &ExampleRun::failure).needed(),
+                                        field("code", &ExampleRun::code),
+                                        field("variant", &ExampleRun::variant)};
+};
+
+// Sums up what the runs of a cell have said of one claim.
+struct ClaimTotal {
+  ClaimKind kind = ClaimKind::check;
+  std::string name;
+  // These three count the runs with each state.
+  std::uint64_t met = 0;
+  std::uint64_t exempt = 0;
+  std::uint64_t starved = 0;
+  // This is the latest ClaimState that a run has given the claim. An unexpected break outranks an
+  // expected one.
+  ClaimState worst = ClaimState::idle;
+  bool is_expected = false;
+  std::uint64_t runs_with_worst = 0;
+  std::optional<ExampleRun> first_with_worst = {};  // A claim that is only met has none.
+
+  static constexpr auto fields = Fields{field("kind", &ClaimTotal::kind).needed(),
+                                        field("name", &ClaimTotal::name).needed(),
+                                        field("met", &ClaimTotal::met),
+                                        field("exempt", &ClaimTotal::exempt),
+                                        field("starved", &ClaimTotal::starved),
+                                        field("worst", &ClaimTotal::worst).needed(),
+                                        field("expected", &ClaimTotal::is_expected),
+                                        field("runs", &ClaimTotal::runs_with_worst),
+                                        field("first", &ClaimTotal::first_with_worst)};
+};
+// Adds the totals of a second run with the same seed, so that each claim still counts once.
+void join_claims(std::vector<ClaimTotal>& of_seed, const std::vector<ClaimTotal>& more);
 
 // How many faults of one kind, such as "crash", have fired.
 struct FaultCount {
@@ -82,7 +129,7 @@ struct CellTotals {
   std::uint64_t dropped_messages = 0;
   std::uint64_t fired_fault_count = 0;
   std::vector<FaultCount> fired_faults;  // They are sorted by the name of the kind.
-  std::vector<ClaimTotal> claims;
+  std::vector<ClaimTotal> claims;        // A sum has them sorted by kind and name.
   std::optional<ExampleRun> first_violated;
   std::optional<ExampleRun> first_missed_bound;
   std::optional<ExampleRun> first_inconclusive;  // It is never a starved run.

@@ -22,6 +22,30 @@ std::vector<Claim> claims_in_cell(const RunOutcome& outcome, bool random_faults)
   return claims;
 }
 
+// Returns the totals of a single run, which `example` identifies. They leave out the expectation,
+// because a sweep compares that with all runs of a file.
+std::vector<ClaimTotal> totals_of(const std::vector<Claim>& claims, const ExampleRun& example) {
+  std::vector<ClaimTotal> totals;
+  for (const Claim& each : claims) {
+    if (each.kind == ClaimKind::expectation) continue;
+    ClaimTotal total{.kind = each.kind,
+                     .name = each.name,
+                     .met = each.state == ClaimState::met ? 1U : 0U,
+                     .exempt = each.state == ClaimState::exempt ? 1U : 0U,
+                     .starved = each.state == ClaimState::starved ? 1U : 0U,
+                     .worst = each.state,
+                     .is_expected = each.state == ClaimState::broken && each.is_expected,
+                     .runs_with_worst = 1};
+    if (each.why) {
+      total.first_with_worst = example;
+      total.first_with_worst->sentence = each.why->message;
+      total.first_with_worst->code = each.why->code;
+    }
+    totals.push_back(std::move(total));
+  }
+  return totals;
+}
+
 void count_verdict(const std::vector<Claim>& claims, RunRow& row) {
   CellTotals& totals = row.totals;
   totals.claims = totals_of(claims, row);
