@@ -65,7 +65,7 @@ void bound_closed_loop(const CurveOptions& options, CurveLine& line) {
   const CurvePoint* most = line.heaviest();
   if (most == nullptr || most->load.clients == 0) return;
   line.is_saturated = most->has_full_resource();
-  const MetricEstimate rate = most->estimate(options.metrics, throughput_metric.info.name);
+  const MetricEstimate rate = most->estimate(throughput_metric.info.name);
   const auto milli = [&](std::optional<WideSigned> end) {
     return static_cast<std::uint64_t>(end.value_or(rate.value) >> fine_bits) / 1000;
   };

@@ -343,12 +343,11 @@ std::vector<OfferedLoad> vague_loads(const LoadCells& cells, const CapacitySearc
 // A run near the capacity may seem settled because it has missed the rare long queues.
 void doubt_lucky_points(const LoadCells& cells, CurveLine& line) {
   if (!line.is_saturated || keeps_its_times(cells.scenario())) return;
-  const std::span<const Metric> metrics = cells.options().metrics;
   for (CurvePoint& point : line.points) {
     if (line.successes_at(point.load) * 100 < line.capacity * lucky_percent) continue;
-    for (std::size_t i = 0; i < point.estimates.size(); ++i) {
-      MetricEstimate& estimate = point.estimates[i];
-      if (!metrics[i].is_latency() || !estimate.high) continue;
+    for (const Metric& metric : cells.options().metrics) {
+      MetricEstimate& estimate = point.estimates.at(metric.name);
+      if (!metric.is_latency() || !estimate.high) continue;
       estimate.high.reset();
       estimate.is_settled = false;
     }

@@ -83,7 +83,7 @@ void LoadCells::measure_light_loads() {
     const MeasuredCell cell =
         trials_->measure({order_for(s, load, {requests}, options_->seeds.first(runs))}).front();
     if (load.clients > 0 && options_->loads.empty()) note_trouble(load, cell);
-    return point_of(load, cell, {options_->metrics, options_->objectives});
+    return point_of(load, cell, options_->metrics, options_->objectives, /*cost_of_faults=*/0);
   };
   single_client_ = point_at(calm, {.clients = 1}, single_client_requests, 1);
   single_rate_ = single_client_.throughput;
@@ -313,7 +313,7 @@ void LoadCells::end_if_over() const {
 void LoadCells::keep(OfferedLoad load, Measured measured) {
   note_trouble(load, measured.cell);
   measured.point =
-      point_of(load, measured.cell, {options_->metrics, options_->objectives, cost_of_faults_});
+      point_of(load, measured.cell, options_->metrics, options_->objectives, cost_of_faults_);
   measured_[load] = std::move(measured);
 }
 
@@ -332,11 +332,10 @@ bool LoadCells::is_precise(const Measured& measured, const Measured* lighter) co
   const CurvePoint& point = measured.point;
   if (measured.effort == one_run) return false;
   if (point.is_overloaded()) return point.keeps_up == Certainty::clearly_false;
-  const std::span<const Metric> metrics = options_->metrics;
   const Ratio precision = options_->precision;
   for (const Metric& metric : options_->shown) {
     if (!metric.is_latency() || metric.is_heavy_tailed) continue;
-    const MetricEstimate latency = point.estimate(metrics, metric.name);
+    const MetricEstimate latency = point.estimate(metric.name);
     // Enough runs have no interval if they all agree.
     if (!latency.is_settled || (!latency.low && measured.effort < all_runs)) return false;
     if (!latency.low) continue;
@@ -346,7 +345,9 @@ bool LoadCells::is_precise(const Measured& measured, const Measured* lighter) co
     Wide change = Wide{value} * CurveOptions::latency_precision_factor;
     const std::uint64_t own = point.throughput;
     if (lighter != nullptr && lighter->point.throughput < own) {
-      const std::uint64_t before = lighter->point.value(metrics, metric.name).value_or(value);
+      const MetricEstimate other = lighter->point.estimate(metric.name);
+      const auto before =
+          other.runs == 0 ? value : static_cast<std::uint64_t>(other.value >> fine_bits);
       change = std::max(
           change, Wide{value - std::min(before, value)} * own / (own - lighter->point.throughput));
     }

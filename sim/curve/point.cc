@@ -81,7 +81,7 @@ Certainty judge_load(const RequestCounts& counts, const CompleteRuns& runs, std:
 Certainty judge_objective(const Requirement& objective, std::span<const Metric> metrics,
                           const CompleteRuns& runs, const CellTotals& totals, CurvePoint& point) {
   const std::size_t index = index_of(metrics, objective.metric.name);
-  const MetricEstimate& estimate = point.estimates[index];
+  const MetricEstimate estimate = point.estimate(objective.metric.name);
   const auto status_in = [&](const RunRow* run) {
     return objective.status_for(run->value(metrics, index));
   };
@@ -127,16 +127,9 @@ auto mean_usage(const CompleteRuns& runs) {
 
 }  // namespace
 
-MetricEstimate CurvePoint::estimate(std::span<const Metric> metrics, std::string_view name) const {
-  const std::size_t index = index_of(metrics, name);
-  return index < estimates.size() ? estimates[index] : MetricEstimate{};
-}
-
-std::optional<std::uint64_t> CurvePoint::value(std::span<const Metric> metrics,
-                                               std::string_view name) const {
-  const MetricEstimate found = estimate(metrics, name);
-  if (found.runs == 0) return std::nullopt;
-  return static_cast<std::uint64_t>(found.value >> fine_bits);
+MetricEstimate CurvePoint::estimate(std::string_view metric) const {
+  const auto found = estimates.find(metric);
+  return found == estimates.end() ? MetricEstimate{} : found->second;
 }
 
 BusiestNode CurvePoint::busiest(Resource resource) const {
@@ -158,7 +151,8 @@ bool CurvePoint::has_full_resource() const {
   });
 }
 
-CurvePoint point_of(OfferedLoad load, const MeasuredCell& cell, const PointCriteria& criteria) {
+CurvePoint point_of(OfferedLoad load, const MeasuredCell& cell, std::span<const Metric> metrics,
+                    std::span<const Requirement> objectives, std::uint64_t cost_of_faults) {
   CurvePoint point;
   point.load = load;
   point.seeds = cell.order.seeds.text();
@@ -172,15 +166,14 @@ CurvePoint point_of(OfferedLoad load, const MeasuredCell& cell, const PointCrite
   const MetricTotals& totals = cell.totals.metrics;
   point.throughput = totals.requests.throughput.milli();
   point.is_settled = totals.steadiness.is_settled();
-  for (std::size_t k = 0; k < criteria.metrics.size(); ++k)
-    point.estimates.push_back(totals.estimate(criteria.metrics, k));
+  for (std::size_t k = 0; k < metrics.size(); ++k)
+    point.estimates[metrics[k].name] = totals.estimate(metrics, k);
   point.busiest_by_group = mean_usage(complete);
-  point.keeps_up = judge_load(point, complete, criteria.cost_of_faults);
-  if (!criteria.objectives.empty()) point.meets_objective = point.keeps_up;
-  for (const Requirement& each : criteria.objectives) {
-    point.meets_objective =
-        std::min(point.meets_objective,
-                 judge_objective(each, criteria.metrics, complete, cell.totals, point));
+  point.keeps_up = judge_load(point, complete, cost_of_faults);
+  if (!objectives.empty()) point.meets_objective = point.keeps_up;
+  for (const Requirement& each : objectives) {
+    point.meets_objective = std::min(point.meets_objective,
+                                     judge_objective(each, metrics, complete, cell.totals, point));
   }
   return point;
 }

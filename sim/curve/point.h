@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -15,8 +16,8 @@ namespace ballast {
 
 struct CurvePoint : RequestCounts {
   OfferedLoad load;
-  // There is one for each metric of the PointCriteria.
-  std::vector<MetricEstimate> estimates;
+  // There is one under the name of each metric, unless no run is complete.
+  std::map<std::string, MetricEstimate, std::less<>> estimates;
   std::uint64_t throughput = 0;  // in thousandths per second
   // Each entry holds the mean share of all runs, and the node of the first run.
   std::vector<std::vector<BusiestNode>> busiest_by_group;
@@ -32,10 +33,8 @@ struct CurvePoint : RequestCounts {
 
   // Such a point has a goodput, but no steady latency.
   bool is_overloaded() const { return !is_likely(keeps_up); }
-  // Both REQUIRE the metrics of the PointCriteria. The value is on the scale of MetricValue::value,
-  // and is missing if no run has the metric.
-  MetricEstimate estimate(std::span<const Metric> metrics, std::string_view name) const;
-  std::optional<std::uint64_t> value(std::span<const Metric> metrics, std::string_view name) const;
+  // The estimate has no runs if none has the metric.
+  MetricEstimate estimate(std::string_view metric) const;
   // Returns the busiest node of all groups.
   BusiestNode busiest(Resource resource) const;
   // Returns the share of the busiest resource of a group, in millionths.
@@ -43,13 +42,9 @@ struct CurvePoint : RequestCounts {
   bool has_full_resource() const;
 };
 
-struct PointCriteria {
-  std::span<const Metric> metrics;
-  std::span<const Requirement> objectives;  // Each bounds one of the metrics.
-  std::uint64_t cost_of_faults = 0;         // See RequestCounts::keep_up().
-};
-
-// Leaves out the runs that have not completed their window.
-CurvePoint point_of(OfferedLoad load, const MeasuredCell& cell, const PointCriteria& criteria);
+// Leaves out the runs that have not completed their window. Each objective bounds one of the
+// metrics. See RequestCounts::keep_up() for the cost of the faults.
+CurvePoint point_of(OfferedLoad load, const MeasuredCell& cell, std::span<const Metric> metrics,
+                    std::span<const Requirement> objectives, std::uint64_t cost_of_faults);
 
 }  // namespace ballast

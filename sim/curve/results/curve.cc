@@ -107,17 +107,16 @@ std::vector<std::string> gain_rows(const CurveLine& line, bool names_groups) {
 }
 
 // A metric at a throughput, between the neighbouring points. It has no runs beyond the heaviest.
-MetricEstimate value_at(const Curves& curves, std::size_t line, std::string_view metric,
-                        std::uint64_t milli) {
+MetricEstimate value_at(const CurveLine& line, std::string_view metric, std::uint64_t milli) {
   const CurvePoint* below = nullptr;
-  for (const CurvePoint& point : curves.lines[line].points) {
+  for (const CurvePoint& point : line.points) {
     if (point.is_overloaded()) continue;
     if (point.throughput < milli) {
       below = &point;
       continue;
     }
-    MetricEstimate high = point.estimate(curves.options.metrics, metric);
-    const MetricEstimate low = below ? below->estimate(curves.options.metrics, metric) : high;
+    MetricEstimate high = point.estimate(metric);
+    const MetricEstimate low = below ? below->estimate(metric) : high;
     if (below == nullptr || low.runs == 0 || high.runs == 0) return high;
     if (std::max(low.value, high.value) >> fine_bits == failed_latency)
       return low.value > high.value ? low : high;
@@ -137,8 +136,8 @@ MetricEstimate value_at(const Curves& curves, std::size_t line, std::string_view
 // The lines whose p99 at this throughput is the lowest, or within the precision of it.
 std::vector<std::size_t> fastest_at(const Curves& curves, std::uint64_t milli) {
   std::vector<std::uint64_t> p99s;
-  for (std::size_t i = 0; i < curves.lines.size(); ++i) {
-    const MetricEstimate p99 = value_at(curves, i, p99_metric.info.name, milli);
+  for (const CurveLine& line : curves.lines) {
+    const MetricEstimate p99 = value_at(line, p99_metric.info.name, milli);
     p99s.push_back(p99.runs == 0 ? MetricValue::most
                                  : static_cast<std::uint64_t>(p99.value >> fine_bits));
   }
@@ -252,8 +251,7 @@ ResultCell confirmation_cell(const Curves& curves, const CurveLine& line) {
                 {"throughput", rate_cell(point.throughput, "")}};
   for (const Metric& metric : curves.options.shown) {
     if (metric.name == throughput_metric.info.name) continue;
-    row.push_back({metric.key(), estimate_cell(metric.unit, point.estimate(curves.options.metrics,
-                                                                           metric.name))});
+    row.push_back({metric.key(), estimate_cell(metric.unit, point.estimate(metric.name))});
   }
   return object_cell(row);
 }
@@ -262,8 +260,7 @@ ResultCell confirmation_cell(const Curves& curves, const CurveLine& line) {
 std::optional<std::string> unjudged_metric(const Curves& curves, const CurveLine& line) {
   if (line.lightest() == nullptr) return std::nullopt;
   for (const Requirement& each : curves.options.objectives) {
-    const MetricEstimate value =
-        line.lightest()->estimate(curves.options.metrics, each.metric.name);
+    const MetricEstimate value = line.lightest()->estimate(each.metric.name);
     const bool may_be_met = each.is_met_by(static_cast<std::uint64_t>(value.value >> fine_bits));
     if (value.runs == 0 || (value.limited_runs > 0 && may_be_met == each.is_limit()))
       return each.metric.name;
@@ -364,7 +361,6 @@ std::string curve_headline(const Curves& curves) {
 }
 
 std::vector<ResultRow> point_rows(const Curves& curves, std::size_t line) {
-  const std::vector<Metric>& metrics = curves.options.metrics;
   const std::vector<CurvePoint>& points = curves.lines[line].points;
   std::vector<ResultRow> rows;
   for (const CurvePoint& point : points) {
@@ -376,15 +372,14 @@ std::vector<ResultRow> point_rows(const Curves& curves, std::size_t line) {
         {"invoked", point.invoked},
         {"ok", point.ok},
         {"refused", point.refused}};
-    for (std::size_t k = 0; k < metrics.size(); ++k) {
-      const Metric& metric = metrics[k];
+    for (const Metric& metric : curves.options.metrics) {
       const bool is_shown =
           metric.is_share_of_failures() || metric.statistic == RequestStatistic::throughput ||
           index_of(curves.options.shown, metric.name) < curves.options.shown.size();
       const bool is_steady = !point.is_overloaded() || !metric.is_latency();
       row.push_back(
           {metric.key(), is_shown ? metric.name : "",
-           estimate_cell(metric.unit, is_steady ? point.estimates[k] : MetricEstimate{})});
+           estimate_cell(metric.unit, is_steady ? point.estimate(metric.name) : MetricEstimate{})});
     }
     for (std::size_t r = 0; r < resource_count; ++r) {
       const auto resource = static_cast<Resource>(r);
@@ -409,8 +404,8 @@ ResultTable line_table(const Curves& curves) {
     const CurveLine& line = curves.lines[i];
     ResultRow row{{"label", curves.varied.empty() ? "line" : curves.varied, curves.labels[i]}};
     for (const Metric& metric : curves.options.shown)
-      row.push_back({"", metric.name,
-                     brief_estimate_cell(metric.unit, value_at(curves, i, metric.name, load))});
+      row.push_back(
+          {"", metric.name, brief_estimate_cell(metric.unit, value_at(line, metric.name, load))});
     const LoadInterval interval =
         line.is_saturated ? line.capacity_interval.value_or(LoadInterval{}) : LoadInterval{};
     std::vector<ResultRow> gains;
