@@ -4,7 +4,6 @@
 #include <functional>
 #include <utility>
 
-#include "sim/curve/given_loads.h"
 #include "sim/curve/line_search.h"
 #include "sim/curve/upgrades.h"
 

@@ -1,7 +1,7 @@
-#include "sim/curve/given_loads.h"
-
+// Measures a line at the loads that the user has given.
 #include <algorithm>
 
+#include "sim/curve/load_cells.h"
 #include "sim/scenario/metrics.h"
 
 namespace ballast {

@@ -106,6 +106,10 @@ class LoadCells {
   std::optional<CurveTrouble> trouble_;
 };
 
+// Each given load is a cell of its own, whose runs grow until they say all that is asked of it.
+// Returns what is known when that is done, is cancelled, or meets a violation.
+CurveLine measure_given_loads(LoadCells cells, const std::vector<OfferedLoad>& loads);
+
 // Rounds a rate to three digits, so that people can type it again.
 std::uint64_t three_digits(std::uint64_t milli);
 // Rounds outwards to three digits. The interval reaches at least the precision below the capacity,
