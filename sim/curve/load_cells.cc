@@ -27,12 +27,6 @@ constexpr std::uint64_t max_runs_with_faults = 24;
 // An overload has only a goodput, which varies little.
 constexpr std::uint64_t overload_runs = 2;
 
-std::uint64_t third_digit_of(std::uint64_t milli) {
-  std::uint64_t unit = 1;
-  while (milli / unit >= 1000) unit *= 10;
-  return unit;
-}
-
 // The work that halves an error is four times as much.
 std::uint64_t for_precision(std::uint64_t work, Ratio precision) {
   const Wide usual = CurveOptions{}.precision.of(millionths), asked = precision.of(millionths);
@@ -43,14 +37,14 @@ std::uint64_t for_precision(std::uint64_t work, Ratio precision) {
 }  // namespace
 
 std::uint64_t three_digits(std::uint64_t milli) {
-  const std::uint64_t unit = third_digit_of(milli);
+  const std::uint64_t unit = unit_below(milli, 1000);
   return std::clamp<std::uint64_t>((milli + unit / 2) / unit * unit, 1, OfferedLoad::max_milli);
 }
 
 LoadInterval interval_around(std::uint64_t capacity, LoadInterval exact, Ratio precision) {
   const std::uint64_t low = std::min(exact.low, capacity - precision.of(capacity));
   const std::uint64_t high = std::max(exact.high, capacity);
-  const std::uint64_t low_unit = third_digit_of(low), high_unit = third_digit_of(high);
+  const std::uint64_t low_unit = unit_below(low, 1000), high_unit = unit_below(high, 1000);
   return {low / low_unit * low_unit, (high + high_unit - 1) / high_unit * high_unit};
 }
 

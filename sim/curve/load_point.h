@@ -18,6 +18,11 @@ namespace ballast {
 
 inline constexpr std::uint64_t millionths = 1'000'000;  // Shares of a load have this scale.
 
+// Returns the first of 1, 10, 100 and so on of which the number has fewer than `limit`.
+constexpr std::uint64_t unit_below(std::uint64_t number, std::uint64_t limit) {
+  return number < limit ? 1 : 10 * unit_below(number / 10, limit);
+}
+
 // Exactly one member is not 0.
 struct OfferedLoad {
   std::uint64_t milli = 0;    // an open loop: thousandths of a request per second

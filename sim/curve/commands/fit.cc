@@ -78,8 +78,7 @@ FreeSetting free_setting(const std::string& name, const ScenarioOptions& options
 // Rounds to three digits.
 double rounded_setting(double value) {
   const auto whole = static_cast<std::uint64_t>(value);
-  std::uint64_t unit = 1;
-  while (whole / unit >= 1000) unit *= 10;
+  const std::uint64_t unit = unit_below(whole, 1000);
   const std::uint64_t near = (whole + unit / 2) / unit * unit;
   return static_cast<double>(near);
 }

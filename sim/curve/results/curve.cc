@@ -202,8 +202,7 @@ std::uint64_t lightest_common_load(const Curves& curves) {
 
 // Two digits. It hardly rounds up, because it must not promise more than the capacity.
 std::string about_rate(std::uint64_t milli) {
-  std::uint64_t unit = 1;
-  while (milli / unit >= 100) unit *= 10;
+  const std::uint64_t unit = unit_below(milli, 100);
   return rate_text((milli + milli / 200) / unit * unit);
 }
 
