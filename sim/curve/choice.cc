@@ -1,6 +1,7 @@
 #include "sim/curve/choice.h"
 
 #include <algorithm>
+#include <array>
 
 #include "sim/base/cancellation.h"
 
@@ -78,8 +79,8 @@ void find_ties_and_trade_offs(const std::vector<MeasuredCell>& cells,
   const Ratio confidence = for_all(question.confidence, rivals.size());
   std::vector<TradeOff> largest(question.metrics.size());
   for (const std::size_t rival : rivals) {
-    const PairedComparison pair =
-        compare_cells({&cells[*choice.chosen], &cells[rival]}, question.metrics, confidence);
+    const PairedComparison pair = compare_cells(std::array{cells[*choice.chosen], cells[rival]},
+                                                question.metrics, confidence);
     choice.settings[rival].is_tied = !pair.metrics[0].is_better(0, 1);
     for (std::size_t m = 1; m < pair.metrics.size(); ++m) {
       const MetricComparison& each = pair.metrics[m];
@@ -104,7 +105,7 @@ Choice choose(std::span<const CellPlan> plans, const ChoiceQuestion& question,
   const auto judge = [&](std::size_t i, const MeasuredCell& cell) {
     choice.settings[i].is_acceptable =
         standing_of(plans[i].spec, cell.totals, question.may_miss) == CellStanding::holds;
-    return compare_cells({&cell}, question.metrics, question.confidence);
+    return compare_cells({&cell, 1}, question.metrics, question.confidence);
   };
   choice.settings.resize(cells.size());
   for (std::size_t i = 0; i < cells.size(); ++i) choice.settings[i].first = judge(i, cells[i]);

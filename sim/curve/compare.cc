@@ -63,8 +63,7 @@ void use_pooled_difference(WideSigned pooled, Difference& pair) {
 }
 
 MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t index,
-                                const std::vector<const MeasuredCell*>& cells,
-                                const PairedComparison& all) {
+                                std::span<const MeasuredCell> cells, const PairedComparison& all) {
   const Metric& metric = metrics[index];
   MetricComparison result{metric, {}, 0, {}};
   std::vector<std::size_t> valued;  // the variants that have a value
@@ -74,13 +73,13 @@ MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t ind
   }
   if (valued.empty()) return result;
   std::vector<Runs> common(valued.size());
-  for (std::size_t seed = 0; seed < cells[0]->rows.size(); ++seed) {
+  for (std::size_t seed = 0; seed < cells[0].rows.size(); ++seed) {
     const auto has_value = [&](std::size_t v) {
-      return cells[v]->rows[seed]->totals.metrics.runs.runs(index) > 0;
+      return cells[v].rows[seed]->totals.metrics.runs.runs(index) > 0;
     };
     if (!std::ranges::all_of(valued, has_value)) continue;
     for (std::size_t i = 0; i < valued.size(); ++i)
-      common[i].push_back(cells[valued[i]]->rows[seed]);
+      common[i].push_back(cells[valued[i]].rows[seed]);
   }
   std::vector<std::vector<WideSigned>> paired;
   std::vector<WideSigned> fine(all.variants.size());
@@ -157,15 +156,15 @@ bool PairedComparison::fails_more(std::size_t a, std::size_t b) const {
           failure_rates_differ(of_a.failed, of_a.count(), of_b.failed, of_b.count()));
 }
 
-PairedComparison compare_cells(const std::vector<const MeasuredCell*>& cells,
-                               std::span<const Metric> metrics, Ratio confidence) {
+PairedComparison compare_cells(std::span<const MeasuredCell> cells, std::span<const Metric> metrics,
+                               Ratio confidence) {
   PairedComparison result;
   result.confidence = result.test_confidence = confidence;
-  for (const MeasuredCell* cell : cells) {
-    result.variants.push_back(cell->totals);
-    if (cell->totals.metrics.requests.failed > 0) result.test_confidence = for_all(confidence, 2);
-    for (std::size_t seed = 0; seed < cell->rows.size(); ++seed)
-      result.same_jobs &= same_jobs(cell->rows[seed]->jobs, cells[0]->rows[seed]->jobs);
+  for (const MeasuredCell& cell : cells) {
+    result.variants.push_back(cell.totals);
+    if (cell.totals.metrics.requests.failed > 0) result.test_confidence = for_all(confidence, 2);
+    for (std::size_t seed = 0; seed < cell.rows.size(); ++seed)
+      result.same_jobs &= same_jobs(cell.rows[seed]->jobs, cells[0].rows[seed]->jobs);
   }
   for (std::size_t k = 0; k < metrics.size(); ++k)
     result.metrics.push_back(compare_metric(metrics, k, cells, result));
@@ -176,9 +175,7 @@ PairedComparison compare_variants(std::span<const CellPlan> variants,
                                   std::span<const Metric> metrics, const SeedList& seeds,
                                   Ratio confidence, Trials& trials) {
   const std::vector<MeasuredCell> cells = trials.measure(orders_of(variants, metrics, seeds));
-  std::vector<const MeasuredCell*> all;
-  for (const MeasuredCell& each : cells) all.push_back(&each);
-  PairedComparison result = compare_cells(all, metrics, confidence);
+  PairedComparison result = compare_cells(cells, metrics, confidence);
   // The clients of a closed loop react to answers, even if the digests end before they do.
   result.same_jobs &= std::ranges::none_of(variants, [](const CellPlan& each) {
     return each.scenario.workload && each.scenario.workload->is_closed_loop();

@@ -45,8 +45,8 @@ struct PairedComparison {
 
 // REQUIRES cells that were measured together, with these metrics. A single cell gives its values,
 // without any test.
-PairedComparison compare_cells(const std::vector<const MeasuredCell*>& cells,
-                               std::span<const Metric> metrics, Ratio confidence);
+PairedComparison compare_cells(std::span<const MeasuredCell> cells, std::span<const Metric> metrics,
+                               Ratio confidence);
 
 // Measures the variants, and compares all of them.
 PairedComparison compare_variants(std::span<const CellPlan> variants,

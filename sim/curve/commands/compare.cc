@@ -130,13 +130,11 @@ std::string agreement(const GridAxis& axis, const PairedComparison& compared) {
   std::vector<std::string> sentences;
   for (std::size_t model = 0; model < axis.values.size(); model += 2) {
     std::vector<std::string> names;
-    for (const RequestMetric& each : {failed_metric, p50_metric, p99_metric})
-      names.emplace_back(each.info.name);
-    std::erase_if(names, [&](const std::string& name) {
-      const std::vector<MetricEstimate>& values = compared.of(name).values;
+    for (const RequestMetric& each : {failed_metric, p50_metric, p99_metric}) {
+      const std::vector<MetricEstimate>& values = compared.of(each.info.name).values;
       const WideSigned real = values[model + 1].value, off = values[model].value - real;
-      return std::max(off, -off) <= real / 5;
-    });
+      if (std::max(off, -off) > real / 5) names.emplace_back(each.info.name);
+    }
     sentences.push_back(formatted("The model of {} {} the real proxy in {}.", axis.values[model],
                                   names.empty() ? "is within 20 % of" : "is more than 20 % off",
                                   names.empty() ? "failed, p50 and p99" : enumerated(names)));

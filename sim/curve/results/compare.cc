@@ -23,6 +23,10 @@ std::string short_name(const GridAxis& axis, std::size_t index) {
   return is_long_json ? formatted("#{}", index + 1) : value;
 }
 
+std::string value_words(const MetricComparison& compared, std::size_t variant) {
+  return estimate_words(compared.metric.unit, compared.values[variant]);
+}
+
 class ComparisonReport {
  public:
   ComparisonReport(const GridAxis& axis, const PairedComparison& compared,
@@ -193,11 +197,9 @@ class ComparisonReport {
       if (is_better && (!better || v == compared.best)) better = v;
     }
     if (!better) return {};
-    const auto value = [&](std::size_t v) {
-      return estimate_words(compared.metric.unit, compared.values[v]);
-    };
-    return formatted("{} ({}, against {} under {})", compared.metric.name, value(variant),
-                     value(*better), names_[*better]);
+    return formatted("{} ({}, against {} under {})", compared.metric.name,
+                     value_words(compared, variant), value_words(compared, *better),
+                     names_[*better]);
   }
 
   // Says in which guardrails, and other metrics that the user has named, the best value is
@@ -238,9 +240,6 @@ class ComparisonReport {
           formatted("No value wins: {} lands on a failed request under all of them.", metric.name)};
     if (compared.is_tie())
       return {formatted("No value wins: {} is the same under all of them.", metric.name)};
-    const auto value = [&](std::size_t v) {
-      return estimate_words(metric.unit, compared.values[v]);
-    };
     std::vector<std::string> beaten, level, safer, violated, unknown;
     for (std::size_t v = 0; v < names_.size(); ++v) {
       if (v == best) continue;
@@ -250,7 +249,7 @@ class ComparisonReport {
         safer.push_back(formatted("{} ({})", names_[v], failed_text(v)));
       } else {
         (compared.is_better(best, v) ? beaten : level)
-            .push_back(formatted("{} ({})", names_[v], value(v)));
+            .push_back(formatted("{} ({})", names_[v], value_words(compared, v)));
       }
     }
     const auto about = [](TextPattern<1> pattern, const std::vector<std::string>& some) {
@@ -260,13 +259,13 @@ class ComparisonReport {
     };
     const bool wins = level.empty() && safer.empty() && unknown.empty() && !breaks_guardrail(best);
     const bool is_failures = metric.is_share_of_failures();
-    const std::string lead =
-        formatted("{} {} the {} {}, {}{}.", value_in_sentence(axis_, best),
-                  wins ? "wins with" : "has", metric.higher_is_better ? "highest" : "lowest",
-                  is_failures ? "share of failed requests" : metric.name, value(best),
-                  is_failures || all_.variants[best].metrics.requests.failed == 0
-                      ? ""
-                      : formatted(", and {} failed", failed_text(best)));
+    const std::string lead = formatted(
+        "{} {} the {} {}, {}{}.", value_in_sentence(axis_, best), wins ? "wins with" : "has",
+        metric.higher_is_better ? "highest" : "lowest",
+        is_failures ? "share of failed requests" : metric.name, value_words(compared, best),
+        is_failures || all_.variants[best].metrics.requests.failed == 0
+            ? ""
+            : formatted(", and {} failed", failed_text(best)));
     return {
         joined({lead, about("That beats {}.", beaten),
                 about("Its lead over {} is not significant.", level),
