@@ -83,15 +83,13 @@ std::string run_command(const CellSpec& cell, std::uint64_t seed, RunVariant var
     if (variant.has_empty_disks && cell.arguments[i + 1].starts_with("kept_disks=")) continue;
     varied.arguments.insert(varied.arguments.end(), {cell.arguments[i], cell.arguments[i + 1]});
   }
-  if (variant.has_empty_disks)
-    varied.arguments.insert(varied.arguments.end(), {"--set", "kept_disks=null"});
-  const auto enlarge = [&](std::string_view key, std::uint64_t limit) {
-    varied.arguments.insert(varied.arguments.end(),
-                            {"--set", formatted("budget.{}={}", key, std::to_string(limit))});
+  const auto set = [&](const std::string& assignment) {
+    varied.arguments.insert(varied.arguments.end(), {"--set", assignment});
   };
+  if (variant.has_empty_disks) set("kept_disks=null");
   if (variant.has_larger_budget) {
-    enlarge("events", cell.larger_events);
-    enlarge("megabytes", cell.larger_megabytes);
+    set(formatted("budget.events={}", cell.larger_events));
+    set(formatted("budget.megabytes={}", cell.larger_megabytes));
   }
   const std::string file = cell.file.starts_with('-') ? "./" + cell.file : cell.file;
   return own_command("run") + shell_quoted(file) + " --seed " + std::to_string(seed) +

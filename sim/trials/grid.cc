@@ -101,13 +101,15 @@ std::optional<SteppedRange> parse_stepped_range(const std::vector<std::string_vi
                       /*is_duration=*/false, decimals,          unit};
 }
 
-[[noreturn]] void reject_grid(ErrorCode code, std::string_view option, std::string_view text,
-                              const std::string& why) {
+[[noreturn]] void reject_grid(std::string_view option, std::string_view text,
+                              const std::string& why, ErrorCode code = ErrorCode::wrong_value) {
   throw UsageError{code, std::string(option) + ": " + in_quotes(text) + " " + why};
 }
 
-std::string too_many_values() {
-  return "is more than " + with_commas(GridAxis::max_values) + " values";
+void require_few_values(std::string_view option, std::string_view text, WideSigned count) {
+  if (count <= WideSigned{GridAxis::max_values}) return;
+  reject_grid(option, text, "is more than " + with_commas(GridAxis::max_values) + " values",
+              ErrorCode::too_large);
 }
 
 std::vector<std::string> values_of_range(std::string_view text,
@@ -116,17 +118,12 @@ std::vector<std::string> values_of_range(std::string_view text,
   const std::optional<SteppedRange> range = parse_stepped_range(parts);
   if (!range) {
     reject_grid(
-        ErrorCode::wrong_value, option, text,
+        option, text,
         "is not a range; expected FROM:TO:STEP, three numbers of one unit or three durations");
   }
-  if (range->step <= 0)
-    reject_grid(ErrorCode::wrong_value, option, text,
-                "has an invalid step; expected a step above 0");
-  if (range->from > range->to)
-    reject_grid(ErrorCode::wrong_value, option, text, "counts down; expected the smaller first");
-  constexpr auto max_values = static_cast<WideSigned>(GridAxis::max_values);
-  if ((range->to - range->from) / range->step >= max_values)
-    reject_grid(ErrorCode::too_large, option, text, too_many_values());
+  if (range->step <= 0) reject_grid(option, text, "has an invalid step; expected a step above 0");
+  if (range->from > range->to) reject_grid(option, text, "counts down; expected the smaller first");
+  require_few_values(option, text, (range->to - range->from) / range->step + 1);
   std::vector<std::string> values;
   for (WideSigned at = range->from; at <= range->to; at += range->step)
     values.push_back(range->text(at));
@@ -138,8 +135,7 @@ std::vector<std::string> values_of_range(std::string_view text,
 GridAxis parse_grid(std::string_view text, std::string_view option) {
   const std::size_t equals = text.find('=');
   if (equals == std::string_view::npos || equals == 0) {
-    reject_grid(ErrorCode::wrong_value, option, text,
-                "is not a grid; expected PATH=FROM:TO:STEP or PATH=A,B,C");
+    reject_grid(option, text, "is not a grid; expected PATH=FROM:TO:STEP or PATH=A,B,C");
   }
   GridAxis axis{std::string(text.substr(0, equals)), {}};
   const std::string_view values = text.substr(equals + 1);
@@ -147,13 +143,12 @@ GridAxis parse_grid(std::string_view text, std::string_view option) {
   const std::vector<std::string_view> range = split(values, ':');
   if (list.size() == 1 && range.size() == 3)
     return {axis.path, values_of_range(values, range, option)};
-  if (list.size() > GridAxis::max_values)
-    reject_grid(ErrorCode::too_large, option, text, too_many_values());
+  require_few_values(option, text, std::ssize(list));
   for (const std::string_view value : list) {
-    if (value.empty()) reject_grid(ErrorCode::wrong_value, option, text, "has an empty value");
+    if (value.empty()) reject_grid(option, text, "has an empty value");
     if (std::ranges::count(axis.values, value) > 0)
-      reject_grid(ErrorCode::duplicate, option, text,
-                  "has the value " + in_quotes(value) + " twice");
+      reject_grid(option, text, "has the value " + in_quotes(value) + " twice",
+                  ErrorCode::duplicate);
     axis.values.emplace_back(value);
   }
   return axis;
