@@ -30,8 +30,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
         resumed_rows_(part.rows),
         part_(part),
         log_(log),
-        next_run_(part.next_run),
-        claimed_rows_(part.rows) {}
+        next_run_(part.next_run) {}
 
   std::vector<RunRow> run_all(WorkerPool& pool) {
     end_if_stop_condition_holds();  // An interrupt may have come after the last run.
@@ -47,13 +46,17 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
       stop_with_error(std::current_exception());
     }
     const std::scoped_lock lock(mutex_);
-    has_returned_ = true;
     if (error_) std::rethrow_exception(error_);
     note_end();
     return part_.complete ? std::vector<RunRow>{} : uncounted_failures();
   }
 
  private:
+  struct PendingRow {
+    std::uint64_t begun = 0;  // This is the wall_milliseconds() at which its run began.
+    std::optional<SweepRun> finished = {};
+  };
+
   // Rows are stored in order, so one slow run holds back all later ones, and the workers must pause
   // before those fill the memory. The limit grows with their number. So on a machine of any size, a
   // worker pauses only behind a run that takes this many times as long as the average one; the
@@ -76,8 +79,8 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   void run_worker() {
     try {
       const CancelScope scope([this] { return abandons_runs_.load(); });
-      for (std::uint64_t row_number = 0, run = 0; claim_run(row_number, run);)
-        store_in_order(row_number, execute_run(run));
+      while (const std::optional<std::uint64_t> run = claim_run())
+        store_in_order(execute_run(*run));
     } catch (const Cancelled&) {  // NOLINT(bugprone-empty-catch): the run is abandoned.
     } catch (...) {
       stop_with_error(std::current_exception());
@@ -99,19 +102,15 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     may_claim_.notify_all();
   }
 
-  // Claims the next run of this shard, and its row in the shard's runs.csv. Returns false if the
-  // worker should stop.
-  bool claim_run(std::uint64_t& row_number, std::uint64_t& run) {
+  // Claims the next run of this shard. Returns nothing if the worker should stop.
+  std::optional<std::uint64_t> claim_run() {
     std::unique_lock lock(mutex_);
-    may_claim_.wait(
-        lock, [this] { return stop_claiming_ || claimed_rows_ - part_.rows < max_pending_rows_; });
-    if (stop_claiming_ || time_is_over()) return false;
+    may_claim_.wait(lock, [this] { return stop_claiming_ || pending_.size() < max_pending_rows_; });
+    if (stop_claiming_ || time_is_over()) return std::nullopt;
     while (next_run_ < runs_.size() && !runs_.belongs(next_run_, part_.shard)) ++next_run_;
-    if (next_run_ >= runs_.size()) return false;
-    run = next_run_++;
-    row_number = claimed_rows_++;
-    start_times_[run] = wall_milliseconds();
-    return true;
+    if (next_run_ >= runs_.size()) return std::nullopt;
+    pending_[next_run_].begun = wall_milliseconds();
+    return next_run_++;
   }
 
   // The totals are small enough to check after every row.
@@ -169,16 +168,18 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   }
 
   // Buffers the row, then stores all rows that are next in order.
-  void store_in_order(std::uint64_t row_number, SweepRun run) {
+  void store_in_order(SweepRun run) {
     const std::scoped_lock lock(mutex_);
-    if (has_returned_ || abandons_runs_) return;
-    start_times_.erase(run.row.run);
+    // Once run_all() has returned, part_ and log_ may be gone, so a late worker must drop its row.
+    if (abandons_runs_) return;
     // The sweep will end at this row at the latest, and all earlier runs are claimed.
     if (run.row.verdict == Verdict::violated && ends_sweep(run.row.code)) stop_claiming_ = true;
-    pending_rows_.emplace(row_number, std::move(run));
-    while (!has_met_stop_condition() && pending_rows_.contains(part_.rows)) {
-      const SweepRun ready = std::move(pending_rows_.extract(part_.rows).mapped());
+    pending_.at(run.row.run).finished = std::move(run);
+    while (!has_met_stop_condition() && !pending_.empty() && pending_.begin()->second.finished) {
+      // If the log throws, the emptied row stays, and holds back all later ones.
+      const SweepRun ready = *std::exchange(pending_.begin()->second.finished, std::nullopt);
       log_.append(csv_prefix(part_.plan, runs_.cell(ready.row.run)) + ready.csv);
+      pending_.erase(ready.row.run);
       part_.totals.add(ready);
       part_.next_run = ready.row.run + 1;
       ++part_.rows;
@@ -224,14 +225,15 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
                   with_commas(total_rows_), pace, with_commas(new_events_ * 1000 / milliseconds),
                   with_commas(violated));
     const std::uint64_t now = wall_milliseconds();
-    const auto oldest = start_times_.begin();
+    const auto oldest =
+        std::ranges::find_if(pending_, [](const auto& each) { return !each.second.finished; });
     const auto activity_of = [](const CellPlan& cell) { return cell.baseline_runs.activity(); };
     const auto in_trial = std::ranges::find_if(loaded_.cells, activity_of);
     if (const char* trial = in_trial == loaded_.cells.end() ? nullptr : activity_of(*in_trial)) {
       text += formatted("; {}", trial);
-    } else if (oldest != start_times_.end() && now - oldest->second >= slow_run_ms) {
+    } else if (oldest != pending_.end() && now - oldest->second.begun >= slow_run_ms) {
       text += formatted("; seed {} has run for {} s", runs_.seed(oldest->first),
-                        with_commas((now - oldest->second) / 1000));
+                        with_commas((now - oldest->second.begun) / 1000));
     } else if (new_runs > 0) {
       // The sweep ends after its last run or at the deadline, whichever comes first.
       std::uint64_t left = (total_rows_ - part_.rows) * milliseconds / new_runs;
@@ -255,8 +257,9 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   // Rescues new failures from the rows that were never stored.
   std::vector<RunRow> uncounted_failures() const {
     std::vector<RunRow> failures;
-    for (const auto& [row_number, pending] : pending_rows_) {
-      const RunRow& row = pending.row;
+    for (const auto& [run, pending] : pending_) {
+      if (!pending.finished) continue;
+      const RunRow& row = pending.finished->row;
       if (row.verdict == Verdict::violated && part_.totals.find(row.failure) == nullptr &&
           std::ranges::count(failures, row.failure, &RunRow::failure) == 0)
         failures.push_back(row);
@@ -269,7 +272,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   const RunNumbering runs_;
   const std::uint64_t total_rows_;
   const std::uint64_t resumed_rows_;
-  // This cancels the runs under way. It is never reset.
+  // This cancels the runs under way. It is never reset, and is set if a worker outlives run_all().
   std::atomic<bool> abandons_runs_ = false;
 
   // The mutex guards all members below.
@@ -280,18 +283,13 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   SweepPart& part_;
   SweepLog& log_;
   std::uint64_t next_run_;
-  std::uint64_t claimed_rows_;
   std::uint64_t runs_to_count_ = 0;  // See note_failure().
   std::uint64_t new_events_ = 0;
   std::uint64_t max_pending_rows_ = 0;
   std::uint64_t active_workers_ = 0;
   bool stop_claiming_ = false;
-  // Once run_all() has returned, part_ and log_ may be gone, so a late worker must drop its row.
-  bool has_returned_ = false;
-  // Finished rows wait here, under their row numbers, until all earlier rows are stored.
-  std::map<std::uint64_t, SweepRun> pending_rows_;
-  // Maps each run under way to the wall_milliseconds() at which it began.
-  std::map<std::uint64_t, std::uint64_t> start_times_;
+  // Each claimed run waits here, under its number, until it and all earlier ones are stored.
+  std::map<std::uint64_t, PendingRow> pending_;
   std::exception_ptr error_;
 };
 
