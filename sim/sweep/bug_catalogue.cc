@@ -4,30 +4,22 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/read.h"
+#include "sim/base/sentence.h"
 #include "sim/protocol/catalogues.h"
 #include "sim/scenario/json.h"
 
 namespace ballast {
 namespace {
 
-Value& find_or_add_member(Value& object, std::string_view key, Value::Kind kind) {
-  if (Value* known = object.find(key)) return *known;
-  Value added{kind};
-  added.key = std::string(key);
-  object.children.push_back(std::move(added));
-  return object.children.back();
-}
-
-// The options of the first group that runs the algorithm, or else of the first group.
-Value& config_of(Value& scenario, std::string_view algorithm) {
-  Value* nodes = scenario.find("nodes");
+// The name of the first group that runs the algorithm, or else of the first group.
+std::string group_running(const Value& scenario, std::string_view algorithm) {
+  const Value* nodes = scenario.find("nodes");
   SIM_ASSERT(nodes != nullptr && !nodes->children.empty(), "a scenario of the catalogue has nodes");
-  for (Value& group : nodes->children) {
+  for (const Value& group : nodes->children) {
     const Value* group_algorithm = group.find("algorithm");
-    if (group_algorithm == nullptr || group_algorithm->text != algorithm) continue;
-    return find_or_add_member(group, "config", Value::Kind::object);
+    if (group_algorithm != nullptr && group_algorithm->text == algorithm) return group.key;
   }
-  return find_or_add_member(nodes->children.front(), "config", Value::Kind::object);
+  return nodes->children.front().key;
 }
 
 Scenario scenario_or_throw(const Value& json) {
@@ -70,15 +62,10 @@ const Value& BugCatalogue::scenario_of(const MutantInfo& mutant) const {
 
 Scenario BugCatalogue::with_mutant(const MutantInfo& mutant) const {
   Value scenario = scenario_of(mutant);
-  const bool is_bug_option = mutant.option == "bug";
-  const std::string algorithm = mutant.id.substr(0, mutant.id.find('.'));
-  Value& option = find_or_add_member(config_of(scenario, algorithm), mutant.option,
-                                     is_bug_option ? Value::Kind::string : Value::Kind::boolean);
-  if (is_bug_option) {
-    option.text = mutant.bug_name();
-  } else {
-    option.truth = true;
-  }
+  const std::string group = group_running(scenario, mutant.id.substr(0, mutant.id.find('.')));
+  const std::string value = mutant.option == "bug" ? to_json(mutant.bug_name()) : "true";
+  Problems ignored;  // Reading the scenario reports a group that is malformed.
+  set_value(scenario, formatted("nodes.{}.config.{}={}", group, mutant.option, value), ignored);
   return scenario_or_throw(scenario);
 }
 
