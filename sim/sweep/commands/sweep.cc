@@ -7,7 +7,6 @@
 #include "sim/scenario/programs.h"
 #include "sim/sweep/commands/job_script.h"
 #include "sim/sweep/commands/sweep_output.h"
-#include "sim/sweep/results/record.h"
 #include "sim/trials/wall_clock.h"
 
 namespace ballast {
@@ -17,24 +16,6 @@ namespace {
 std::string default_directory(const SweepCommand& command, const SweepPlan& plan) {
   return in_results(command.shard ? plan.result_folder + ".parts/" + command.shard->name()
                                   : plan.result_folder);
-}
-
-// Returns the checkpoint for --resume, and tells the user whether one exists.
-std::optional<SweepCheckpoint> resume_point(const SweepCommand& command, const LoadedPlan& loaded,
-                                            const ResultDirectory& directory) {
-  std::optional<SweepCheckpoint> checkpoint =
-      find_checkpoint(directory, loaded.plan, command.shard.value_or(Shard{}));
-  if (command.resume && !checkpoint) refuse_checkpoint_of_other_version(directory);
-  const std::string saved_runs = checkpoint ? with_commas(checkpoint->part.rows) + " runs" : "";
-  std::string message;
-  if (command.resume) {
-    message = checkpoint ? "resuming after " + saved_runs
-                         : "no checkpoint found; starting from the beginning";
-  } else if (checkpoint && !checkpoint->part.complete) {
-    message = "starting over; --resume would continue after " + saved_runs + " of an earlier sweep";
-  }
-  if (!message.empty() && !command.quiet) complain("ballast sweep: " + message + "\n");
-  return command.resume ? std::move(checkpoint) : std::nullopt;
 }
 
 ExitCode finish_shard(const SweepPart& part, const std::string& path, const SweepCommand& command) {
@@ -73,7 +54,7 @@ bool settle_in_time(const SweepCommand& command, LoadedPlan& loaded,
 
 }  // namespace
 
-ExitCode execute(const SweepCommand& command, const std::string& command_line) {
+ExitCode execute(const SweepCommand& command) {
   LoadedPlan loaded = load_plan(command);
   const std::vector<Scenario> scenarios = scenarios_of(loaded.cells);
   const Corpus corpus =
@@ -92,15 +73,7 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
   if (command.time_limit) deadline = wall_milliseconds() + whole_milliseconds(*command.time_limit);
   if (!settle_in_time(command, loaded, deadline, pool))
     return is_interrupted() ? ExitCode::interrupted : ExitCode::inconclusive;
-  const auto [part, uncounted_failures] = record_sweep(
-      loaded, corpus, resume_point(command, loaded, directory),
-      {deadline, command.shard, command.shrink_milliseconds, command.quiet, command_line}, pool,
-      directory);
-  for (const RunRow& row : uncounted_failures) {
-    complain(formatted(
-        "ballast sweep: a run after the counted ones has violated {}:\n  {}\n", row.property,
-        run_command(loaded.cell_of(row.run).spec, row.seed, row.variant, command.consent_flags)));
-  }
+  const SweepPart part = record_sweep(command, loaded, corpus, deadline, pool, directory);
   if (const std::optional<ExampleRun>& first = part.totals.first_diverged;
       first && !is_interrupted()) {
     complain(programs().why_not_deterministic(

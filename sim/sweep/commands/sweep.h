@@ -1,4 +1,4 @@
-// The options of `ballast sweep`, and the plan that they describe.
+// The options of `ballast sweep`, and the steps that carry them out.
 #pragma once
 
 #include <optional>
@@ -6,7 +6,8 @@
 #include <vector>
 
 #include "sim/command/options.h"
-#include "sim/sweep/plan.h"
+#include "sim/output/files/results.h"
+#include "sim/sweep/part.h"
 #include "sim/trials/grid.h"
 
 namespace ballast {
@@ -29,7 +30,7 @@ struct SweepCommand {
   std::uint32_t jobs = 0;          // 0 means the default; see jobs_or_default().
   // --for limits the wall-clock time of the runs.
   std::optional<Duration> time_limit;
-  std::optional<Shard> shard;
+  std::optional<Shard> shard;  // Without a shard, the whole sweep runs.
   // An empty string disables the corpus. Without a value, tests/corpus is used if it exists.
   std::optional<std::string> corpus;
   bool resume = false;
@@ -39,16 +40,26 @@ struct SweepCommand {
   std::uint64_t shards = 1;
   std::string out;
   Format format = Format::text;
-  std::optional<std::uint64_t> shrink_milliseconds;  // See SweepRecordOptions.
+  // Each distinct failure is shrunk for at most this long, and zero disables shrinking. Without a
+  // value, each gets the usual budget of work.
+  std::optional<std::uint64_t> shrink_milliseconds;
   std::string metrics;
   bool plot = false;
-  bool quiet = false;
+  bool quiet = false;  // A quiet sweep shows no progress.
   ColorChoice color = ColorChoice::automatic;
+  std::string command_line;  // The manifest records it.
 };
 
 // Loads every file at every point of the grid. Throws InputError with the errors of all of them.
 LoadedPlan load_plan(const SweepCommand& command);
 
-ExitCode execute(const SweepCommand& command, const std::string& command_line);
+// Replays the corpus, runs the sweep from the checkpoint if --resume finds one, and commits the
+// directory. For `deadline`, see EngineOptions. Throws OutputError, for example on a full disk; the
+// furthest checkpoint then stays for --resume.
+SweepPart record_sweep(const SweepCommand& command, const LoadedPlan& loaded, const Corpus& corpus,
+                       std::optional<std::uint64_t> deadline, WorkerPool& pool,
+                       ResultDirectory& directory);
+
+ExitCode execute(const SweepCommand& command);
 
 }  // namespace ballast

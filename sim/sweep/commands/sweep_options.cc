@@ -127,6 +127,7 @@ void read_shards(const Arguments& arguments, SweepCommand& command) {
 
 ExitCode execute_sweep(const Arguments& arguments) {
   SweepCommand command;
+  command.command_line = arguments.command_line();
   for (const std::string& file : arguments.all("FILES")) {
     if (std::ranges::contains(command.files, file))
       throw UsageError{ErrorCode::duplicate, in_quotes(file) + " is named twice"};
@@ -163,7 +164,7 @@ ExitCode execute_sweep(const Arguments& arguments) {
   command.color = arguments.choice("--color", command.color);
   read_grid(arguments, command);
   read_shards(arguments, command);
-  return execute(command, arguments.command_line());
+  return execute(command);
 }
 
 }  // namespace

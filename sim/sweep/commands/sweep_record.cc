@@ -1,5 +1,4 @@
-#include "sim/sweep/results/record.h"
-
+// Runs a sweep, or one shard of it, and writes its result directory.
 #include <algorithm>
 #include <filesystem>
 
@@ -8,6 +7,7 @@
 #include "sim/command/interrupt.h"
 #include "sim/command/terminal.h"
 #include "sim/output/files/manifest.h"
+#include "sim/sweep/commands/sweep.h"
 #include "sim/sweep/engine.h"
 #include "sim/sweep/results/files.h"
 #include "sim/sweep/results/needs.h"
@@ -18,8 +18,8 @@
 namespace ballast {
 namespace {
 
-ShrinkBudget shrink_budget(const Scenario& failing, const SweepRecordOptions& options) {
-  if (options.shrink_milliseconds) return {.milliseconds = *options.shrink_milliseconds};
+ShrinkBudget shrink_budget(const Scenario& failing, const SweepCommand& command) {
+  if (command.shrink_milliseconds) return {.milliseconds = *command.shrink_milliseconds};
   return {.work = shrink_work_for(failing)};
 }
 
@@ -63,12 +63,12 @@ bool write_shrunk(FailureKind& kind, const ShrinkResult& shrunk, const SweepPlan
 // Shrinks a failure and writes the result into its folder. `failing` is the user's scenario with
 // the seed and the random faults of the run. Returns false if the shrunk run is not deterministic.
 bool shrink_failure(FailureKind& kind, const LoadedPlan& loaded, const Scenario& failing,
-                    const RecordedRun& recorded, const SweepRecordOptions& options,
-                    WorkerPool& pool, const ResultDirectory& directory) {
+                    const RecordedRun& recorded, const SweepCommand& command, WorkerPool& pool,
+                    const ResultDirectory& directory) {
   RunCounter counter("shrinking " + kind.property);
-  ShrinkOptions shrinking{.budget = shrink_budget(failing, options),
+  ShrinkOptions shrinking{.budget = shrink_budget(failing, command),
                           .user_scenario = &loaded.cells[kind.cell].scenario};
-  if (!options.quiet) shrinking.progress = [&] { counter.count(); };
+  if (!command.quiet) shrinking.progress = [&] { counter.count(); };
   const ShrinkResult shrunk = shrink(failing, recorded.outcome, shrinking, pool);
   if (!shrunk.reproduced && shrunk.is_complete()) return true;
   if (!shrunk.reproduced) {
@@ -78,7 +78,7 @@ bool shrink_failure(FailureKind& kind, const LoadedPlan& loaded, const Scenario&
   }
   // A budget of work ends at the same trial everywhere, and leaves at worst too many needs.
   if (shrunk.is_complete() || (shrunk.reproduced && shrunk.ended != ShrinkEnd::interrupted &&
-                               !options.shrink_milliseconds)) {
+                               !command.shrink_milliseconds)) {
     // Only among random faults does chance decide how a wrong answer shows, and the shrunk run
     // shows it in the simplest way.
     kind.symptom = failing.has_random_faults ? symptom_id(cause_of(shrunk.scenario, shrunk.outcome))
@@ -107,9 +107,9 @@ std::optional<FailingSeed> record_failure(const LoadedPlan& loaded, const Failur
 }
 
 // Records and shrinks each distinct failure.
-void write_failures(const LoadedPlan& loaded, SweepTotals& totals,
-                    const SweepRecordOptions& options, const std::string& manifest,
-                    WorkerPool& pool, const ResultDirectory& directory) {
+void write_failures(const LoadedPlan& loaded, SweepTotals& totals, const SweepCommand& command,
+                    const std::string& manifest, WorkerPool& pool,
+                    const ResultDirectory& directory) {
   // A kind may give rise to another, which comes later in the list.
   for (std::size_t i = 0; i < totals.recorded_kinds().size(); ++i) {
     FailureKind& kind = totals.kinds[i];
@@ -124,9 +124,9 @@ void write_failures(const LoadedPlan& loaded, SweepTotals& totals,
         failure_id(cause_of(scenario, recorded.outcome)) == kind.first.failure;
     if (recorded.story) kind.story = in_short(*recorded.story);
     if (!is_reproduced) totals.note_divergence(kind.first);
-    const bool is_shrinking_off = options.shrink_milliseconds == 0U;
+    const bool is_shrinking_off = command.shrink_milliseconds == 0U;
     if (!is_reproduced || is_shrinking_off || is_cancelled()) continue;
-    if (!shrink_failure(kind, loaded, scenario, recorded, options, pool, directory))
+    if (!shrink_failure(kind, loaded, scenario, recorded, command, pool, directory))
       totals.note_divergence(kind.first);
     // A kind that was split off in vain would be split again and again.
     const auto is_alike = [&](const FailureKind& earlier) { return earlier.is_like(kind); };
@@ -137,6 +137,24 @@ void write_failures(const LoadedPlan& loaded, SweepTotals& totals,
     if (auto rest = split_by_needs(kind, cause_of(scenario, recorded.outcome), loaded, pool))
       totals.insert(std::move(*rest));
   }
+}
+
+// Returns the checkpoint for --resume, and tells the user whether one exists.
+std::optional<SweepCheckpoint> resume_point(const SweepCommand& command, const LoadedPlan& loaded,
+                                            const ResultDirectory& directory) {
+  std::optional<SweepCheckpoint> checkpoint =
+      find_checkpoint(directory, loaded.plan, command.shard.value_or(Shard{}));
+  if (command.resume && !checkpoint) refuse_checkpoint_of_other_version(directory);
+  const std::string saved_runs = checkpoint ? with_commas(checkpoint->part.rows) + " runs" : "";
+  std::string message;
+  if (command.resume) {
+    message = checkpoint ? "resuming after " + saved_runs
+                         : "no checkpoint found; starting from the beginning";
+  } else if (checkpoint && !checkpoint->part.complete) {
+    message = "starting over; --resume would continue after " + saved_runs + " of an earlier sweep";
+  }
+  if (!message.empty() && !command.quiet) complain("ballast sweep: " + message + "\n");
+  return command.resume ? std::move(checkpoint) : std::nullopt;
 }
 
 SweepPart new_part(const LoadedPlan& loaded, const Shard& shard) {
@@ -162,11 +180,11 @@ std::vector<CorpusCase> replay_corpus_of_sweep(const Corpus& corpus, const Sweep
 }
 
 // Writes and commits the result. Returns the part with the shrunk schedules and any divergences.
-SweepPart write_result(const LoadedPlan& loaded, SweepPart& part, const SweepRecordOptions& options,
+SweepPart write_result(const LoadedPlan& loaded, SweepPart& part, const SweepCommand& command,
                        const std::string& manifest, WorkerPool& pool, ResultDirectory& directory) {
   // Work on a copy, because a checkpoint must not include the results of write_failures().
   SweepPart final_part = part;
-  write_failures(loaded, final_part.totals, options, manifest, pool, directory);
+  write_failures(loaded, final_part.totals, command, manifest, pool, directory);
   const UnsavedResults unsaved;
   if (is_cancelled()) {
     // All runs may be done, but --resume still has the corpus or the failures to finish.
@@ -176,7 +194,7 @@ SweepPart write_result(const LoadedPlan& loaded, SweepPart& part, const SweepRec
   }
   if (loaded.plan.is_single_scenario())
     directory.write("scenario.resolved.json", resolved_json(loaded.cells[0].scenario));
-  if (!options.shard) {
+  if (!command.shard) {
     final_part.totals.join_alike_kinds();
     for (const FailureKind& kind : final_part.totals.kinds) {
       for (const std::string& id : kind.joined_ids)
@@ -189,29 +207,36 @@ SweepPart write_result(const LoadedPlan& loaded, SweepPart& part, const SweepRec
   if (part.ended == SweepEnd::interrupted && !was_interrupted(directory.path()))
     directory.keep_previous();
   // part.json stays only if `ballast merge` or --resume will need it.
-  directory.commit(manifest, options.shard || !part.complete ? "" : part_file);
+  directory.commit(manifest, command.shard || !part.complete ? "" : part_file);
   if (part.complete) remove_checkpoints(directory, loaded.plan, part.shard);
   return final_part;
 }
 
 }  // namespace
 
-RecordedSweep record_sweep(const LoadedPlan& loaded, const Corpus& corpus,
-                           const std::optional<SweepCheckpoint>& checkpoint,
-                           const SweepRecordOptions& options, WorkerPool& pool,
-                           ResultDirectory& directory) {
+SweepPart record_sweep(const SweepCommand& command, const LoadedPlan& loaded, const Corpus& corpus,
+                       std::optional<std::uint64_t> deadline, WorkerPool& pool,
+                       ResultDirectory& directory) {
+  const std::optional<SweepCheckpoint> checkpoint = resume_point(command, loaded, directory);
   const std::uint64_t begun = wall_milliseconds();
   SweepPart part =
-      checkpoint ? checkpoint->part : new_part(loaded, options.shard.value_or(Shard{}));
+      checkpoint ? checkpoint->part : new_part(loaded, command.shard.value_or(Shard{}));
   SweepLog sweep_log(directory, part, checkpoint);
   ProgressLine progress;
-  const EngineOptions engine{options.deadline, options.quiet ? nullptr : &progress};
+  const EngineOptions engine{deadline, command.quiet ? nullptr : &progress};
   try {
     if (part.shard.index == 1) part.corpus = replay_corpus_of_sweep(corpus, loaded.plan);
-    std::vector<RunRow> uncounted = run_sweep(loaded, engine, pool, part, sweep_log);
+    const std::vector<RunRow> uncounted = run_sweep(loaded, engine, pool, part, sweep_log);
     sweep_log.close();
-    const std::string manifest = manifest_json(options.command_line, wall_milliseconds() - begun);
-    return {write_result(loaded, part, options, manifest, pool, directory), std::move(uncounted)};
+    const std::string manifest = manifest_json(command.command_line, wall_milliseconds() - begun);
+    SweepPart final_part = write_result(loaded, part, command, manifest, pool, directory);
+    progress.erase();
+    for (const RunRow& row : uncounted) {
+      complain(formatted(
+          "ballast sweep: a run after the counted ones has violated {}:\n  {}\n", row.property,
+          run_command(loaded.cell_of(row.run).spec, row.seed, row.variant, command.consent_flags)));
+    }
+    return final_part;
   } catch (OutputError& error) {
     // Keep the checkpoint that has come furthest, whether it is ours or that of an earlier process.
     std::uint64_t rows = sweep_log.saved_rows();
