@@ -1,11 +1,11 @@
-#include "sim/sweep/commands/github.h"
-
+// Annotations and the step summary for a sweep that runs in GitHub Actions.
 #include <cstdlib>
 #include <fstream>
 #include <set>
 
 #include "sim/base/text.h"
 #include "sim/command/terminal.h"
+#include "sim/sweep/commands/sweep_output.h"
 #include "sim/sweep/results/phrases.h"
 
 namespace ballast {

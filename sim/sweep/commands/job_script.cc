@@ -1,5 +1,6 @@
-#include "sim/sweep/commands/job_script.h"
-
+// Generates job scripts from the templates in sim/sweep/jobs. Each task runs one shard into its own
+// directory. Only `ballast merge` gives the verdict: a scheduler's exit code is the number of
+// failed tasks (GNU parallel) or their highest code (Slurm).
 #include <algorithm>
 #include <span>
 
@@ -8,6 +9,7 @@
 #include "sim/base/text.h"
 #include "sim/command/load.h"
 #include "sim/scenario/programs.h"
+#include "sim/sweep/commands/sweep.h"
 
 namespace ballast {
 namespace {

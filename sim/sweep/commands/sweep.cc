@@ -5,7 +5,6 @@
 #include "sim/command/interrupt.h"
 #include "sim/command/sources.h"
 #include "sim/scenario/programs.h"
-#include "sim/sweep/commands/job_script.h"
 #include "sim/sweep/commands/sweep_output.h"
 #include "sim/trials/wall_clock.h"
 

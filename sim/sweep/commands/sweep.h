@@ -12,7 +12,7 @@
 
 namespace ballast {
 
-// The schedulers for which --emit writes scripts; see sim/sweep/commands/job_script.h.
+// The schedulers for which --emit writes scripts; see sim/sweep/commands/job_script.cc.
 BALLAST_ENUM(JobScheduler, slurm, parallel, make, github, kubernetes);
 
 // Most members hold the option of the same name, which sweep_spec() describes.
@@ -52,6 +52,9 @@ struct SweepCommand {
 
 // Loads every file at every point of the grid. Throws InputError with the errors of all of them.
 LoadedPlan load_plan(const SweepCommand& command);
+
+// Returns the script that runs command.shards shards on the scheduler command.emit.
+std::string job_script(const SweepCommand& command, const LoadedPlan& loaded);
 
 // Replays the corpus, runs the sweep from the checkpoint if --resume finds one, and commits the
 // directory. For `deadline`, see EngineOptions. Throws OutputError, for example on a full disk; the

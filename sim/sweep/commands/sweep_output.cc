@@ -13,7 +13,6 @@
 #include "sim/output/files/statistics.h"
 #include "sim/output/story/story.h"
 #include "sim/output/tallies.h"
-#include "sim/sweep/commands/github.h"
 #include "sim/sweep/results/files.h"
 #include "sim/sweep/results/phrases.h"
 
