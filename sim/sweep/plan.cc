@@ -1,6 +1,7 @@
 #include "sim/sweep/plan.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "sim/base/text.h"
@@ -116,12 +117,8 @@ void LoadedPlan::settle_cells(std::uint64_t likely_seeds, WorkerPool& pool) {
 }
 
 std::vector<std::span<CellPlan>> cells_by_file(std::span<CellPlan> cells) {
-  std::vector<std::span<CellPlan>> files;
-  for (std::size_t first = 0, end = 0; first < cells.size(); first = end) {
-    while (end < cells.size() && cells[end].spec.file == cells[first].spec.file) ++end;
-    files.push_back(cells.subspan(first, end - first));
-  }
-  return files;
+  const auto share_file = [](const auto& a, const auto& b) { return a.spec.file == b.spec.file; };
+  return {std::from_range, cells | std::views::chunk_by(share_file)};
 }
 
 std::string cell_label(const SweepPlan& plan, const CellSpec& cell) {
