@@ -12,6 +12,7 @@
 #include "sim/run/metrics/request_window.h"
 #include "sim/run/readiness.h"
 #include "sim/run/run.h"
+#include "sim/scenario/selection.h"
 #include "sim/trials/steady_window.h"
 
 namespace ballast {
@@ -50,9 +51,10 @@ class LoadWindow final : public Recorder {
                  saturating_add(start_, workload.jobs ? workload.jobs->warmup_time() : Duration{}));
     if (keeps_its_times(scenario)) {
       latest_ = Time{} + std::min(scenario.length(), workload.stop.value_or(Duration::max()));
-    } else if (!scenario.faults.empty()) {
-      cycle_ = cycle_of_faults(scenario).value();
+      return;
     }
+    earliest_ = std::max(earliest_, latest_selected_time(scenario));
+    if (!scenario.faults.empty()) cycle_ = cycle_of_faults(scenario).value();
   }
 
   void line(const HistoryLine& line) override {

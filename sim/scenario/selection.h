@@ -46,7 +46,10 @@ struct RequestSelection {
 
 // Reads the text between the braces. A name that the scenario lacks selects nothing.
 RequestSelection selection_of(std::string_view tags, const Scenario& scenario);
-// Says what is wrong with that text; empty if nothing is. The scenario need not be validated yet.
+// Returns the latest time that a tag of the asked metrics names, or the start of the run.
+Time latest_selected_time(const Scenario& scenario);
+// Says what is wrong with the text of a selection; empty if nothing is. The scenario need not be
+// validated yet.
 std::string problem_of_selection(std::string_view tags, const Scenario& scenario);
 bool has_outcome_tag(std::string_view tags);
 

@@ -37,14 +37,10 @@ bool has_steady_state(const CellPlan& cell) {
       !s.all_have(Ability::cheap_experiments))
     return false;
   const Workload& workload = *s.workload;
-  const auto names_time = [&](const Metric& each) {
-    const Period span = selection_of(each.selection(), s).span;
-    return span.from > Time{} || span.to < Time::max();
-  };
   return !workload.is_finite() && !workload.measure_from &&
          !std::holds_alternative<RateCurve>(workload.arrivals) &&
          !workload.has_final_reads_within_duration() && workload.earliest_start() < s.duration &&
-         std::ranges::none_of(s.asked_metrics, names_time) &&
+         latest_selected_time(s) - Time{} <= max_steady_length / 4 &&
          (!s.expect || (s.expect->verdict == Verdict::held &&
                         std::ranges::none_of(s.expect->bounds, depends_on_duration)));
 }
@@ -129,7 +125,9 @@ void settle(std::span<CellPlan> sides, std::uint64_t seeds, Trials& trials) {
   Duration first;
   for (const CellPlan& side : sides) {
     const Scenario& s = side.scenario;
-    first = std::max(first, s.duration - s.workload->earliest_start());
+    // The warm-up covers each time that a metric names, so a selection means what it says.
+    const Duration start = s.workload->earliest_start();
+    first = std::max({first, s.duration - start, (latest_selected_time(s) - Time{} - start) * 4});
     pilots.push_back({side});
     pilots.back().cell.scenario.budget.events = std::min(s.budget.events, 2 * max_run_events);
   }

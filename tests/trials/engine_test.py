@@ -227,6 +227,26 @@ def test_a_given_warm_up_is_the_default_start_of_every_selection(folder):
     assert "measure_from" in error["message"]
 
 
+def test_a_selected_time_does_not_keep_the_runs_from_settling(folder):
+    """At a load of 90 %, the p99 of M/M/1 is ln(100) / 10 s. An empty queue needs time to fill."""
+    save(folder, workload={**QUEUE["workload"], "arrivals": {"poisson": "90/s"}})
+    row, _ = answer("compare s.json --vary count=1,2 --out out "
+                    "--metrics p99,p99{from:15s},mean{to:200ms}")["values"]
+    assert row["steady"]
+    for name in "p99_ns", "p99{from:15s}_ns":
+        assert row[name]["value"] == pytest.approx(460e6, rel=0.2)
+    assert row["mean{to:200ms}_ns"]["value"] < 50e6
+
+
+def test_a_curve_measures_after_a_selected_start_and_refuses_an_end(folder):
+    save(folder)
+    line = "curve s.json --load 50 --requests 200 --no-plot --out out --metrics "
+    answer(line + "p50{from:100s}")
+    point, = rows_of(folder / "out/curve.csv")
+    assert float(point["p50{from:100s}_ns"]) == pytest.approx(13.9e6, rel=0.4)
+    assert answer(line + "p50{to:100s}", 64)["errors"][0]["code"] == "conflict"
+
+
 # An incident keeps the ten seconds of the scenario, which have too few requests for a verdict.
 @pytest.mark.parametrize("at, code", [("0s", 0), ("1s", 2)])
 def test_a_lasting_slowdown_lowers_the_capacity_and_costs_no_requests(folder, at, code):
