@@ -18,6 +18,7 @@ namespace ballast {
 struct CurveTrouble {
   OfferedLoad load;
   const RunRow* row = nullptr;
+  bool has_faults = true;  // Otherwise the run has left out those of the scenario.
 };
 
 // A 95 % interval of a load, in thousandths per second.

@@ -343,15 +343,17 @@ std::vector<OfferedLoad> vague_loads(const LoadCells& cells, const CapacitySearc
 // A run near the capacity may seem settled because it has missed the rare long queues.
 void doubt_lucky_points(const LoadCells& cells, CurveLine& line) {
   if (!line.is_saturated || keeps_its_times(cells.scenario())) return;
-  for (CurvePoint& point : line.points) {
-    if (line.successes_at(point.load) * 100 < line.capacity * lucky_percent) continue;
+  const auto doubt = [&](CurvePoint& point) {
+    if (line.successes_at(point.load) * 100 < line.capacity * lucky_percent) return;
     for (const Metric& metric : cells.options().metrics) {
+      if (!metric.is_latency() || !point.estimate(metric.name).high) continue;
       MetricEstimate& estimate = point.estimates.at(metric.name);
-      if (!metric.is_latency() || !estimate.high) continue;
       estimate.high.reset();
       estimate.is_settled = false;
     }
-  }
+  };
+  std::ranges::for_each(line.points, doubt);
+  if (line.confirmed) doubt(*line.confirmed);
 }
 
 bool sharpen_points(LoadCells& cells, const CapacitySearch& search) {

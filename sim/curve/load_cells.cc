@@ -76,7 +76,7 @@ void LoadCells::measure_light_loads() {
                             std::uint64_t runs) {
     const MeasuredCell cell =
         trials_->measure({order_for(s, load, {requests}, options_->seeds.first(runs))}).front();
-    if (load.clients > 0 && options_->loads.empty()) note_trouble(load, cell);
+    if (load.clients > 0 && options_->loads.empty()) note_trouble(load, cell, !s.faults.empty());
     return point_of(load, cell, options_->metrics, options_->objectives, /*cost_of_faults=*/0);
   };
   single_client_ = point_at(calm, {.clients = 1}, single_client_requests, 1);
@@ -305,17 +305,18 @@ void LoadCells::end_if_over() const {
 }
 
 void LoadCells::keep(OfferedLoad load, Measured measured) {
-  note_trouble(load, measured.cell);
+  note_trouble(load, measured.cell, /*has_faults=*/true);
   measured.point =
       point_of(load, measured.cell, options_->metrics, options_->objectives, cost_of_faults_);
   measured_[load] = std::move(measured);
 }
 
-void LoadCells::note_trouble(OfferedLoad load, const MeasuredCell& cell) {
+void LoadCells::note_trouble(OfferedLoad load, const MeasuredCell& cell, bool has_faults) {
   for (const RunRow* row : cell.rows) {
     const bool is_first_violation = row->verdict == Verdict::violated && trouble_ &&
                                     trouble_->row->verdict != Verdict::violated;
-    if (row->verdict != Verdict::held && (!trouble_ || is_first_violation)) trouble_ = {load, row};
+    if (row->verdict != Verdict::held && (!trouble_ || is_first_violation))
+      trouble_ = {load, row, has_faults};
   }
 }
 

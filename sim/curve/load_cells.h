@@ -88,7 +88,7 @@ class LoadCells {
                       const SeedList& seeds) const;
   bool measure(std::map<OfferedLoad, Measured> planned);
   void keep(OfferedLoad load, Measured measured);
-  void note_trouble(OfferedLoad load, const MeasuredCell& cell);
+  void note_trouble(OfferedLoad load, const MeasuredCell& cell, bool has_faults);
   void end_if_over() const;
   void measure_light_loads();
   bool is_precise(const Measured& measured, const Measured* lighter) const;

@@ -15,6 +15,7 @@
 #include "sim/curve/commands/variants.h"
 #include "sim/scenario/hardware.h"
 #include "sim/scenario/notes.h"
+#include "sim/scenario/selection.h"
 #include "sim/scenario/tiers.h"
 
 namespace ballast {
@@ -180,12 +181,13 @@ ExitCode warn(const Curves& curves, const ResultDirectory& directory, Result& re
                      to_text(first->load), example.sentence)});
     }
     if (!line.trouble) continue;
-    const auto& [load, run] = *line.trouble;
+    const auto& [load, run, has_faults] = *line.trouble;
     const bool violated = run->verdict == Verdict::violated;
     std::string text = formatted("{} at {}, seed {}: {}", curves.labels[i], to_text(load),
                                  run->seed, trouble_of(*run));
     if (violated && code != ExitCode::violated) {
       Scenario failing = under_load(variants[i], load, run->seed);
+      if (!has_faults) failing.faults.clear();
       failing.end_at(Duration{static_cast<std::int64_t>(run->totals.sim_ns) + 1});
       directory.write("scenario.resolved.json", resolved_json(failing));
       text += "; repeat it with " + own_command("run") +
@@ -252,6 +254,19 @@ std::vector<CurveLine> measure_with_preview(const Curves& curves, Study& study) 
                         });
 }
 
+// A run measures when it has warmed up, whenever that is.
+void require_open_selections(const Scenario& scenario) {
+  for (const Metric& each : scenario.asked_metrics) {
+    if (keeps_its_times(scenario) ||
+        selection_of(each.selection(), scenario).span.to == Time::max())
+      continue;
+    throw UsageError{ErrorCode::conflict,
+                     in_quotes(each.name) +
+                         " ends at a time, but a curve measures the steady state; leave out `to`, "
+                         "or use compare"};
+  }
+}
+
 ExitCode execute_curve(const Arguments& arguments) {
   Curves curves;
   CurveOptions& plan = curves.options;
@@ -268,6 +283,7 @@ ExitCode execute_curve(const Arguments& arguments) {
   if (plan.requests > 0 && std::ranges::any_of(variants, keeps_its_times))
     throw UsageError{ErrorCode::conflict,
                      "--requests: a scenario with faults keeps its duration; change that instead"};
+  for (const Scenario& each : variants) require_open_selections(each);
   Study study(arguments, variants,
               {arguments.all("FILES"), "curve", replaced(curves.varied, ", ", "-"),
                /*is_saved=*/true});
