@@ -145,7 +145,7 @@ class BugsSession {
 
   MutationTestOptions options_for(const MutantInfo& mutant) const {
     MutationTestOptions options = command_.test_options;
-    if (!mutant.profile.empty() && options.profile.title == "default")
+    if (!mutant.profile.empty() && command_.profile == "default")
       options.profile = require_profile(mutant.profile);
     return options;
   }

@@ -44,7 +44,9 @@ std::string empty_schedule_text(const ShrinkResult& shrunk) {
   return "no faults, only the random choices of seed " + std::to_string(shrunk.scenario.seed);
 }
 
-std::string smallest_schedule_md(const ShrinkResult& shrunk, const std::string& path_stem) {
+// `from_folder` says that the story lies in a sweep's folder of the failure.
+std::string smallest_schedule_md(const ShrinkResult& shrunk, const std::string& path_stem,
+                                 bool from_folder) {
   std::string text = "\nSmallest schedule found (" + to_text(shrunk.after, shrunk.before) + ")";
   text += ": " + markdown(schedule_text(shrunk)) + ".\n";
   if (!shrunk.ablation.empty()) {
@@ -55,7 +57,6 @@ std::string smallest_schedule_md(const ShrinkResult& shrunk, const std::string& 
   }
   // The commands in a sweep's story run in the folder of the failure. After the `cd`, a relative
   // path such as build/ballast no longer finds the program, so it gets the prefix $OLDPWD.
-  const bool from_folder = path_stem == "./shrunk";
   const bool is_relative = invocation().contains('/') && !invocation().starts_with('/');
   const auto command = [&](const std::string& verb) {
     return (from_folder && is_relative ? "\"$OLDPWD\"/" : "") + own_command(verb);
@@ -147,7 +148,8 @@ ShrunkFiles shrunk_files(const ShrinkResult& shrunk, const std::string& path_ste
   const std::optional<Story> story =
       outcome.violations.empty() ? std::nullopt : std::optional(story_builder.tell(outcome));
   if (story)
-    files.story = violation_md(shrunk.scenario, *story, smallest_schedule_md(shrunk, path_stem));
+    files.story = violation_md(shrunk.scenario, *story,
+                               smallest_schedule_md(shrunk, path_stem, /*from_folder=*/false));
   const Story* story_or_null = story ? &*story : nullptr;
   files.repro = repro_json(shrunk.scenario, shrunk.outcome, story_or_null);
   files.page = recording.trace().left_out() > 0
@@ -176,7 +178,8 @@ std::optional<RecordedRun> record_shrunk(const ShrinkResult& shrunk, const Recor
     if (recorded.story) {
       directory.replace(
           draft + "/violation.md",
-          violation_md(shrunk.scenario, *recorded.story, smallest_schedule_md(shrunk, "./shrunk")));
+          violation_md(shrunk.scenario, *recorded.story,
+                       smallest_schedule_md(shrunk, "./shrunk", /*from_folder=*/true)));
     }
     directory.rename(folder, formatted("{}/{}", draft, original_folder));
     directory.rename(draft, folder);

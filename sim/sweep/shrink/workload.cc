@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/base/sort.h"
+#include "sim/nemesis/fresh_keys.h"
 #include "sim/nemesis/odds.h"
 #include "sim/nemesis/random_faults.h"
 #include "sim/nemesis/schedule.h"
