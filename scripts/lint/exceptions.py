@@ -133,6 +133,7 @@ ALLOWED = {
     ("dependencies", "sim/extensions/programs/host/real_files.cc"): "the mode of a link",
     ("dependencies", "sim/extensions/programs/templates/scenario.cc"):
         "the modes of an image's files",
+    ("dependencies", "sim/extensions/programs/host/incarnation.cc"): "the modes, as above",
     ("file", "sim/extensions/programs/images/image.cc"): "finds an image",
     ("mutable static", "sim/extensions/programs/images/image.cc"):
         "the images, which all runs share",

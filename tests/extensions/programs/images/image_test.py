@@ -130,7 +130,8 @@ def test_each_volume_is_a_device_of_its_own():
 
 def test_a_process_keeps_its_folder_whatever_becomes_of_the_name():
     steps = """exec 2>/dev/null; mkdir -p a/in; echo 1 >a/in/f
-        (cd a/in; sleep 0.2; cat f; cat ../in/f; rm f; sleep 0.4; touch g || echo gone) &
+        (cd a/in; sleep 0.2; cat f; cat ../in/f; rm f; sleep 0.4; mkdir .; touch g ||
+         echo gone) &
         sleep 0.1; mv a b; mkdir -p a/in; echo 2 >a/in/f
         sleep 0.3; rmdir b/in; mkdir b/in; wait; ls b/in
         cd a; mv ../a ../c; cat in/f"""

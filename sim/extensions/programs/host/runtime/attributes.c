@@ -95,11 +95,13 @@ static void disguise(struct stat* status, long inode, bool is_machines) {
   status->st_atim = status->st_ctim = status->st_mtim;
 }
 
+static void place_on_mount(struct stat* status, int mount) { status->st_dev += (dev_t)mount << 32; }
+
 long do_fstat(int descriptor, struct stat* status) {
   const long error = KERNEL(fstat, descriptor, status);
   if (error != 0) return error;
   disguise(status, inode_behind(descriptor), is_shared_file(descriptor));
-  if (kind_of(descriptor)->is_file) status->st_dev += descriptors[descriptor].mount;
+  if (kind_of(descriptor)->is_file) place_on_mount(status, descriptors[descriptor].mount);
   if (kind_of(descriptor)->stat != NULL) kind_of(descriptor)->stat(descriptor, status);
   return 0;
 }
@@ -110,7 +112,7 @@ long stat_path(const Path* path, struct stat* status, int flags) {
   const long error = KERNEL(newfstatat, AT_FDCWD, file, status, flags & AT_SYMLINK_NOFOLLOW);
   if (error != 0) return error;
   disguise(status, inode_at(path), file != path->own.chars && !path->is_in_project);
-  status->st_dev += mount_of(path);
+  place_on_mount(status, mount_of(path));
   return 0;
 }
 

@@ -117,6 +117,8 @@ void take_working_folder(int slot);
 // Whoever holds a folder keeps it, whatever becomes of its name.
 void follow_rename(const Path* from, const Path* to);
 void follow_removal(const Path* folder);
+// Whether this is the path under which a process holds a folder that has been removed.
+bool is_removed_folder(const Path* path);
 
 // --- process_files.c -----------------------------------------------------------------------------
 

@@ -10,21 +10,23 @@ typedef struct {
 // The first places are the slots of ProcessEntry. The others follow Shared::holders.
 static struct __attribute__((aligned(page_size))) {
   int count;  // the places that were ever used
+  bool has_lost_one;
   HeldFolder folders[max_processes + COUNT(shared.holders)];
 } held;
 static int own_slot;
 
-static void hold_folder(int place, const char* path) {
+static void hold_folder(int place, const char* path, bool is_removed) {
   const size_t length = length_of(path);
   if (length >= max_path) refuse("the path of a folder in use is too long: ", path);
   memcpy(held.folders[place].path, path, length + 1);
-  held.folders[place].is_removed = false;
+  held.folders[place].is_removed = is_removed;
+  held.has_lost_one |= is_removed;
   if (place >= held.count) held.count = place + 1;
 }
 
 void start_folders(const char* working_folder) {
   share_among_processes(&held, sizeof held);
-  hold_folder(own_slot, working_folder);
+  hold_folder(own_slot, working_folder, false);
 }
 
 // --- Renaming and removing -----------------------------------------------------------------------
@@ -32,10 +34,10 @@ void start_folders(const char* working_folder) {
 void follow_rename(const Path* from, const Path* to) {
   for (int place = 0; place < held.count; ++place) {
     const HeldFolder* const each = &held.folders[place];
-    if (each->is_removed || !lies_in(each->path, from->guest.chars)) continue;
+    if (!lies_in(each->path, from->guest.chars)) continue;
     Text moved = to->guest;
     append(&moved, each->path + from->guest.size);
-    hold_folder(place, moved.chars);
+    hold_folder(place, moved.chars, each->is_removed);
   }
 }
 
@@ -44,10 +46,17 @@ void follow_removal(const Path* folder) {
   Text gone = folder->guest;
   append(&gone, " (deleted)");
   for (int place = 0; place < held.count; ++place) {
-    if (compare(held.folders[place].path, folder->guest.chars) != 0) continue;
-    hold_folder(place, gone.chars);
-    held.folders[place].is_removed = true;
+    if (compare(held.folders[place].path, folder->guest.chars) == 0)
+      hold_folder(place, gone.chars, true);
   }
+}
+
+bool is_removed_folder(const Path* path) {
+  for (int place = 0; place < held.count && held.has_lost_one; ++place) {
+    const HeldFolder* const each = &held.folders[place];
+    if (each->is_removed && compare(each->path, path->guest.chars) == 0) return true;
+  }
+  return false;
 }
 
 // --- The working folder --------------------------------------------------------------------------
@@ -55,8 +64,7 @@ void follow_removal(const Path* folder) {
 const char* working_folder_in(int slot) { return held.folders[slot].path; }
 
 void hand_down_working_folder(int slot) {
-  hold_folder(slot, working_folder_in(own_slot));
-  held.folders[slot].is_removed = held.folders[own_slot].is_removed;
+  hold_folder(slot, working_folder_in(own_slot), held.folders[own_slot].is_removed);
 }
 
 void take_working_folder(int slot) { own_slot = slot; }
@@ -77,7 +85,7 @@ static long change_directory(int directory_descriptor, const char* name) {
   if (error != 0) return error;
   if (KERNEL(stat, visible_file(&path), &status) != 0) return -ENOENT;
   if (!S_ISDIR(status.st_mode)) return -ENOTDIR;
-  hold_folder(own_slot, path.guest.chars);
+  hold_folder(own_slot, path.guest.chars, false);
   return 0;
 }
 
@@ -94,7 +102,7 @@ static long seek_in_directory(int descriptor, long offset, int whence) {
   return 0;
 }
 
-static void release_directory(int descriptor) { hold_folder(place_of(descriptor), ""); }
+static void release_directory(int descriptor) { hold_folder(place_of(descriptor), "", false); }
 
 static const Kind directory = {
     .seek = seek_in_directory,
@@ -108,7 +116,7 @@ long adopt_directory(long descriptor, const Path* path) {
   Descriptor* const known = &descriptors[descriptor];
   known->inode = own_inode(path);
   known->number = max_processes + (int)(known->holders - shared.holders);
-  hold_folder(known->number, path->guest.chars);
+  hold_folder(known->number, path->guest.chars, false);
   return descriptor;
 }
 

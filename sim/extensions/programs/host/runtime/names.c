@@ -61,7 +61,8 @@ static long check_removal(const Path* path, bool as_folder) {
 long do_mkdirat(int directory_descriptor, const char* name, int mode) {
   Path path;
   long error = resolve_name(directory_descriptor, name, &path);
-  if (error == 0) error = shared_type(&path) != 0 ? -EEXIST : prepare_own(&path);
+  if (error == 0)
+    error = shared_type(&path) != 0 || is_removed_folder(&path) ? -EEXIST : prepare_own(&path);
   if (error == 0) error = on_real_disk(KERNEL(mkdir, path.own.chars, 0755));
   if (error == 0) note_new(&path, mode);
   return error;
@@ -101,15 +102,27 @@ static long take_over_folder(Path* path) {
   return 0;
 }
 
+static int mount_of_parent(const Path* path) {
+  Path parent = {.guest = path->guest};
+  cut_last_name(&parent.guest);
+  return mount_of(&parent);
+}
+
+// Returns the error that the mounts cause for a new name, in Linux's order.
+static long check_mounts(const Path* old, const Path* new, bool links, bool must_be_new) {
+  if (links) return is_mount_point(new) ? -EEXIST : mount_of(old) != mount_of(new) ? -EXDEV : 0;
+  if (mount_of_parent(old) != mount_of_parent(new)) return -EXDEV;
+  if (must_be_new && is_mount_point(new)) return -EEXIST;
+  return is_mount_point(old) || is_mount_point(new) ? -EBUSY : 0;
+}
+
 // `call` is renameat2 or linkat.
 static long name_anew(long call, int from_directory, const char* from, int to_directory,
                       const char* to, unsigned flags) {
   Path old, new;
   long error = resolve_own(from_directory, from, &old);
   if (error == 0) error = resolve_name(to_directory, to, &new);
-  if (error == 0 && call != SYS_linkat && (is_mount_point(&old) || is_mount_point(&new)))
-    error = flags != 0 && is_mount_point(&new) ? -EEXIST : -EBUSY;
-  if (error == 0 && mount_of(&old) != mount_of(&new)) error = -EXDEV;
+  if (error == 0) error = check_mounts(&old, &new, call == SYS_linkat, flags != 0);
   if (error == 0 && old.image_file != 0) {
     error = shared_type(&old) == S_IFDIR ? take_over_folder(&old) : take_over(&old);
     if (error == 0) error = resolve_name(to_directory, to, &new);  // It may be the same file.

@@ -6,7 +6,8 @@
 //
 // For the same reason, a node sees no __pycache__ of the project. So that not every process must
 // compile all modules, a node keeps their bytecode in its memory, under a hash of the source. That
-// concerns only the project's files and the node's own, which have the device 1; see attributes.c.
+// concerns only the project's files and the node's own, which have 1 in the lower half of their
+// device; see attributes.c.
 #include "sim/extensions/programs/host/runtime/files.h"
 
 static const char source[] =
@@ -14,9 +15,10 @@ static const char source[] =
     "class Names(str):\n"
     "    def __contains__(self, name): return posix.access(self + '/' + name, 0)\n"
     "def fill(finder): finder._path_cache = Names(finder.path)\n"
+    "def is_own(path): return posix.stat(path).st_dev & 0xffffffff == 1\n"
     "def compile_once(loader, data, path, *more, **options):\n"
     "    compile_now = lambda: usual_compile(loader, data, path, *more, **options)\n"
-    "    if type(data) != bytes or not posix.access(path, 0) or posix.stat(path).st_dev != 1:\n"
+    "    if type(data) != bytes or not posix.access(path, 0) or not is_own(path):\n"
     "        return compile_now()\n"
     "    key = ascii((path, more, options, sys.version, sys.flags.optimize)).encode() + data\n"
     "    name = cache + _imp.source_hash(0, key).hex()\n"
