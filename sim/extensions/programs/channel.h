@@ -2,6 +2,7 @@
 // another protocol translates each line.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <span>
 #include <string_view>
@@ -36,8 +37,9 @@ class Channel {
   // Returns the assertions and events that the program has sent since the last call; see
   // sdk/messages.h.
   virtual std::vector<SdkMessage> take_sdk_messages() = 0;
-  // Returns the start of a line that has not ended, and that `never_logs` forbids if it ends there.
-  virtual std::string_view doubtful_line() const { return {}; }
+  // For each pattern of `never_logs` by its name, returns the start of a line that has not ended,
+  // and that the pattern forbids if it ends there.
+  virtual std::map<std::string, std::string> doubtful_lines() const { return {}; }
   // Whether the last answer tells of a death by SIGKILL that Ballast has not ordered.
   virtual bool tells_of_kill() const { return false; }
   // Returns the present incarnation if the program has virtual time, and otherwise null.

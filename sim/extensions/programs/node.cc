@@ -535,12 +535,22 @@ class ProgramNode final : public Process, public ProgramView {
     return {error.rule, error.detail, error.evidence, error.quote, is_wrong_setting};
   }
 
+  // A known failure would be set aside, so its line leaves no doubt.
+  std::string doubtful_line() const {
+    if (conversation_.channel() == nullptr) return {};
+    for (const auto& [name, line] : conversation_.channel()->doubtful_lines()) {
+      ProgramTallies uncounted;
+      if (!settings_.known_failures.set_aside(FailureName::of_assertion(name), uncounted))
+        return line;
+    }
+    return {};
+  }
+
   // A program often ends right after a false assertion, which then says more than its end does.
   void finish_step(StepContext& context) {
     std::optional<BrokenRule>& broken = context.effects->broken_rule;
     std::vector<SdkMessage> messages = conversation_.take_sdk_messages();
-    const Channel* channel = conversation_.channel();
-    unfinished_line_ = channel != nullptr ? channel->doubtful_line() : "";
+    unfinished_line_ = doubtful_line();
     if (!messages.empty() && messages.back().is_unfinished) {
       unfinished_line_ = excerpt(messages.back().text);
       messages.pop_back();

@@ -108,7 +108,9 @@ class ServerChannel final : public Channel {
     }
     return messages;
   }
-  std::string_view doubtful_line() const override { return seen_.doubtful_line; }
+  std::map<std::string, std::string> doubtful_lines() const override {
+    return seen_.doubtful_lines;
+  }
   bool tells_of_kill() const override { return tells_of_kill_; }
   HostedIncarnation* hosted() override { return incarnation_ ? &*incarnation_ : nullptr; }
   std::string_view log() const override { return {}; }
@@ -279,10 +281,10 @@ class ServerChannel final : public Channel {
       return;
     seen_.unfinished_lines =
         std::ranges::to<std::vector<std::string>>(incarnation_->unfinished_lines());
-    seen_.doubtful_line.clear();
+    seen_.doubtful_lines.clear();
     for (const std::string& text : seen_.unfinished_lines) {
-      std::string line = without_colours(utf8(text));
-      if (line.ends_with('\r')) line.pop_back();
+      const std::string line = without_colours(utf8(text));
+      const std::string if_ended = line.substr(0, line.size() - line.ends_with('\r'));
       if (line.empty()) continue;
       for (const auto& [name, regex, at] : spec_.never_logs.members) {
         const auto matches = [&](const Regex& pattern, const std::string& whole) {
@@ -290,10 +292,10 @@ class ServerChannel final : public Channel {
         };
         const Regex& before_end = forbidden_before_end_.at(name);
         const bool stands = matches(before_end, line + 'x') && matches(before_end, line + ' ');
-        if (!stands && !matches(regex, line)) continue;
+        if (!stands && !matches(regex, if_ended)) continue;
         const std::string kept = kept_part_of(piece_without_secrets(line));
         if (!stands) {
-          seen_.doubtful_line = excerpt(kept);
+          seen_.doubtful_lines[name] = excerpt(kept);
         } else if (seen_.forbidden_beginnings.insert(name).second) {
           forbidden_.try_emplace(name, excerpt(kept));
           log.begin_array().value(visible(kept)).value(true).end_array();
@@ -405,7 +407,7 @@ class ServerChannel final : public Channel {
     CopiedEvents events;
     std::set<std::string> forbidden_beginnings;  // These are names of `never_logs`.
     std::vector<std::string> unfinished_lines;
-    std::string doubtful_line;  // `never_logs` forbids this one of them, if it ends here.
+    std::map<std::string, std::string> doubtful_lines;
   } seen_;
   std::vector<std::uint32_t> reached_goals_;  // These index ServerSpec::coverage, for one answer.
   // These are names or addresses, from the last list of an answer.

@@ -49,6 +49,7 @@ class Lines(ServerCase):
         once = shell("[ -e said ] || printf PANIC; : >said; sync", never_logs=forbidden)
         self.play(alone(once, faults=[{"at": "500ms", "crash": 1, "for": "100ms"}]), 2)
         self.play(alone(shell("printf PANIC; sleep 1; printf S", never_logs=forbidden)), 0)
+        self.play(alone(shell(r"sleep 1; printf 'PANIC\r'", never_logs=forbidden)), 1)
 
     def test_colours_do_not_defeat_a_pattern(self):
         group = shell(r"sleep 1; printf '\033[1;31mERROR\033[0m: lost\n'",
