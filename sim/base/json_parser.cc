@@ -1,6 +1,7 @@
 #include "sim/base/json_parser.h"
 
 #include <cstdlib>
+#include <iterator>
 #include <limits>
 #include <map>
 #include <nlohmann/json.hpp>
@@ -15,8 +16,29 @@ namespace {
 using WideJson = nlohmann::basic_json<std::map, std::vector, std::string, bool, std::int64_t,
                                       std::uint64_t, long double>;
 
+// The library reads through this iterator, so that the adapter can move it on.
+struct SharedCursor {
+  using iterator_category = std::input_iterator_tag;
+  using value_type = char;
+  using difference_type = std::ptrdiff_t;
+  using pointer = const char*;
+  using reference = const char&;
+
+  const char** at;
+
+  reference operator*() const { return **at; }
+  SharedCursor& operator++() {
+    ++*at;
+    return *this;
+  }
+  bool operator==(const SharedCursor& other) const { return *at == *other.at; }
+};
+
 struct SaxAdapter {
   JsonHandler& handler;
+  const char* at;
+  const char* end;
+  std::size_t taken = 0;  // The library has not counted these bytes.
 
   bool null() { return handler.null(); }
   bool boolean(bool value) { return handler.boolean(value); }
@@ -33,19 +55,26 @@ struct SaxAdapter {
   bool key(std::string& name) { return handler.key(name); }
   bool start_object(std::size_t) { return handler.start_object(); }
   bool end_object() { return handler.end_object(); }
-  bool start_array(std::size_t) { return handler.start_array(); }
+  bool start_array(std::size_t) {
+    if (!handler.start_array()) return false;
+    const std::size_t length = handler.take_elements({at, end});
+    at += length;
+    taken += length;
+    return true;
+  }
   bool end_array() { return handler.end_array(); }
   bool parse_error(std::size_t offset, const std::string&, const WideJson::exception& error) {
     constexpr int number_overflow = 406;
-    return handler.parse_error({offset, error.id == number_overflow, error.what()});
+    return handler.parse_error({offset + taken, error.id == number_overflow, error.what()});
   }
 };
 
 }  // namespace
 
 bool parse_json_events(std::string_view text, JsonComments comments, JsonHandler& handler) {
-  SaxAdapter adapter{handler};
-  return WideJson::sax_parse(text.begin(), text.end(), &adapter, WideJson::input_format_t::json,
+  SaxAdapter adapter{handler, text.data(), text.data() + text.size()};
+  return WideJson::sax_parse(SharedCursor{&adapter.at}, SharedCursor{&adapter.end}, &adapter,
+                             WideJson::input_format_t::json,
                              /*strict=*/true, comments == JsonComments::skipped);
 }
 

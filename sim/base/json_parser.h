@@ -29,6 +29,9 @@ class JsonHandler {
   virtual bool start_object() = 0;
   virtual bool end_object() = 0;
   virtual bool start_array() = 0;
+  // Follows start_array() with the text behind the bracket. A handler may take leading elements
+  // itself, each with its comma, provided that a further one follows. Returns their length.
+  virtual std::size_t take_elements(std::string_view /*rest*/) { return 0; }
   virtual bool end_array() = 0;
   virtual bool parse_error(const JsonError& error) = 0;  // REQUIRED to return false
 };

@@ -77,6 +77,26 @@ class LineParser final : public JsonHandler {
   }
   bool start_object() override { return open(Kind::object); }
   bool start_array() override { return open(Kind::array); }
+  // The read of a set is a long list of whole numbers, which need no conversion to stay text.
+  std::size_t take_elements(std::string_view rest) override {
+    if (!text_) return 0;
+    constexpr std::size_t max_digits = 18;
+    const auto is_digit = [&](std::size_t at) {
+      return at < rest.size() && rest[at] >= '0' && rest[at] <= '9';
+    };
+    std::string numbers;
+    std::size_t taken = 0;
+    while (is_digit(taken)) {
+      std::size_t comma = taken + 1;
+      while (rest[taken] != '0' && is_digit(comma)) ++comma;
+      const std::size_t next = comma + (rest.substr(comma).starts_with(", ") ? 2 : 1);
+      if (comma - taken > max_digits || !is_digit(next) || rest[comma] != ',') break;
+      numbers += rest.substr(taken, comma + 1 - taken);
+      taken = next;
+    }
+    if (taken > 0) text_->raw(std::string_view(numbers).substr(0, numbers.size() - 1));
+    return taken;
+  }
   bool end_object() override {
     if (text_) text_->end_object();
     --depth_;

@@ -37,6 +37,27 @@ TEST_CASE("a body of Maelstrom passes through an item unchanged") {
   }
 }
 
+TEST_CASE("a list that stays text is judged and written as a parsed one is") {
+  constexpr std::array pieces{"0", "7",  "01", "-3", "1.5", "-0", "123456789012345678901",
+                              "",  "42", "[]", "9",  "10"};
+  constexpr std::array separators{",", ",", ", ", ", ", " ,", ",  ", " "};
+  Stream random(3, Purpose::choice, 0);
+  for (int trial = 0; trial < 5000; ++trial) {
+    std::string json = R"({"body":{"list":[)";
+    for (std::uint64_t left = random.below(5); left > 0; --left) {
+      json += pieces[random.below(pieces.size())];
+      json += separators[random.below(separators.size())];
+    }
+    json += pieces[random.below(pieces.size())];
+    if (random.below(8) != 0) json += "]}}";
+    CAPTURE(json);
+    Value whole, shallow;
+    const std::string error = external::parse_line(json, whole);
+    CHECK(external::parse_line(json, shallow, Bodies::shallow) == error);
+    if (error.empty()) CHECK(to_json(shallow) == to_json(whole));
+  }
+}
+
 bool is_same_tree(const Value& a, const Value& b) {
   return a.kind == b.kind && a.truth == b.truth && a.key == b.key && a.text == b.text &&
          std::ranges::equal(a.children, b.children, is_same_tree);
