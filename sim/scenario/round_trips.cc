@@ -41,13 +41,16 @@ std::optional<Duration> round_trip_in(Table& table, const Column& column) {
 // there, as in "Latency in the US", or belong to another figure, so the user must then decide.
 bool mentions_other_unit(std::string_view text) {
   constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyz'\u00b5\u03bc";
-  return std::ranges::any_of(lower(text) | std::views::chunk_by([&](char a, char b) {
-                               return letters.contains(a) && letters.contains(b);
-                             }),
-                             [](const auto& word) {
-                               const std::string_view unit = unit_named(std::string_view(word));
-                               return !unit.empty() && unit != "ms";
-                             });
+  const auto are_joined = [&](char a, char b) {
+    return letters.contains(a) && letters.contains(b);
+  };
+  for (const auto& each : lower(text) | std::views::chunk_by(are_joined)) {
+    std::string_view word(each);
+    while (word.starts_with('\'')) word.remove_prefix(1);
+    const std::string_view unit = unit_named(word.substr(0, word.find('\'')));
+    if (!unit.empty() && unit != "ms") return true;
+  }
+  return false;
 }
 
 // Returns the unit of bare numbers below these titles. It is empty if the user must name it.

@@ -325,7 +325,8 @@ def test_each_way_of_saving_gives_the_same_round_trip(seed, folder):
 @pytest.mark.parametrize("title", [
     "Latency in us and eu regions", "Average of 60 seconds of ping", "Regions (US)", "Unit: us",
     "Latency(s)", "RTT (us) of pings [ms]", "RTT-µs-p50", "usec_rtt", "RTT in µs—median",
-    "RTT in ms for all regions in us", "Median RTT, probe interval (s): 5", "Pings in seconds"])
+    "RTT in ms for all regions in us", "Median RTT, probe interval (s): 5", "Pings in seconds",
+    "Unit: 'us'"])
 def test_a_unit_in_a_title_is_not_guessed_to_be_that_of_the_times(title, rows, folder):
     delay_between_zones(folder, f"{title}\n{rows}\n", 65)
 
