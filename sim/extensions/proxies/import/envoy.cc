@@ -69,8 +69,10 @@ bool has_high_priority(const Value& value) {
   return is_among(lower(at(value, "priority").text), "high 1");
 }
 
-// Returns the first element of a list that is for the default priority, or null.
+// Returns the first element of a list that is for the default priority, or null. An object counts
+// as a list of itself.
 const Value* first_usual(const Value& list) {
+  if (list.is(Value::Kind::object)) return &list;
   const auto found = std::ranges::find_if_not(list.children, has_high_priority);
   return found == list.children.end() ? nullptr : &*found;
 }

@@ -221,9 +221,7 @@ class Backend {
       return draft_.ignore(line, "maxconn", "the model limits no long-lived connections");
     if (is_tcp) return draft_.note(line, Fate::harmless, "the scenario has no more clients");
     draft_.take(line, "max_accepted", std::to_string(limit));
-    draft_.note(line, Fate::approximated,
-                "any number of further requests wait; Linux keeps only as many again, and the "
-                "other clients dial anew seconds later");
+    draft_.note(line, Fate::taken, "further requests wait as if the backlog had no limit");
   }
 
   // Whether a 503 without a body meets this term of `http-check expect`.
