@@ -186,6 +186,7 @@ ALLOWED = {
     ("mutable static", "sim/protocol/mutant.h"): "the registers of mutants, likewise",
     ("mutable static", "sim/base/sentence.h"):
         "only the address is used, to identify a type",
+    ("unstable order", "sim/measure/paired.cc"): "selects among numbers, by their natural order",
     ("unstable order", "sim/kernel/event_queue.cc"):
         "partitions pending events, whose order is total: no two of them are equal",
     ("clock", "sim/output/files/manifest.cc"):

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <bit>
-#include <optional>
+#include <functional>
+#include <map>
+#include <ranges>
 
 #include "sim/base/assert.h"
 #include "sim/base/random.h"
@@ -25,37 +27,35 @@ std::uint64_t rejected_of(std::uint64_t bits, Ratio confidence) {
                                     confidence.denominator / 2);
 }
 
-// Keeps the lowest of the numbers that it gets.
-class Lowest {
- public:
-  explicit Lowest(std::size_t count) : count_(count) {}
-
-  void add(WideSigned number) {
-    if (bound_ && number >= *bound_) return;
-    kept_.push_back(number);
-    if (kept_.size() == 2 * count_) bound_ = highest();
+// Returns the mean of this rank, counted from 1, among those of all subsets that are not empty. In
+// the order of the values, a mean rises if the subset takes the next value, beside its last or in
+// place of it. Each subset has one such origin, so the lowest ones come without a look at the rest.
+WideSigned low_mean_of_all_subsets(std::vector<WideSigned> values, std::uint64_t rank) {
+  struct Subset {
+    WideSigned sum, count;
+    std::size_t last;
+  };
+  std::multimap<WideSigned, Subset> by_mean;
+  const auto add = [&](Subset subset) { by_mean.emplace(subset.sum / subset.count, subset); };
+  std::sort(values.begin(), values.end());
+  for (add({values[0], 1, 0}); rank > 1; --rank) {
+    const Subset taken = by_mean.extract(by_mean.begin()).mapped();
+    const std::size_t next = taken.last + 1;
+    if (next == values.size()) continue;
+    add({taken.sum + values[next], taken.count + 1, next});
+    add({taken.sum - values[taken.last] + values[next], taken.count, next});
   }
-  // REQUIRES that `count` numbers have come.
-  WideSigned highest() {
-    std::sort(kept_.begin(), kept_.end());
-    kept_.resize(count_);
-    return kept_.back();
-  }
+  return by_mean.begin()->first;
+}
 
- private:
-  std::size_t count_;
-  std::vector<WideSigned> kept_;
-  std::optional<WideSigned> bound_;
-};
-
-// Returns the means of 2 ^ bits - 1 subsets of the values: of all that are not empty if there are
-// so many, and otherwise of random ones.
-std::vector<WideSigned> subset_means(std::span<const WideSigned> values, std::uint64_t bits) {
+// Returns the means of 2 ^ bits - 1 random subsets of the values.
+std::vector<WideSigned> means_of_random_subsets(std::span<const WideSigned> values,
+                                                std::uint64_t bits) {
   std::vector<WideSigned> means;
   for (std::uint64_t subset = 1; (means.size() + 1) >> bits == 0; ++subset) {
     WideSigned sum = 0, count = 0;
     for (std::size_t first = 0; first < values.size(); first += 64) {
-      std::uint64_t members = values.size() > bits ? draw(mix(subset), first) : subset;
+      std::uint64_t members = draw(mix(subset), first);
       if (values.size() - first < 64) members &= (std::uint64_t{1} << (values.size() - first)) - 1;
       for (; members != 0; members &= members - 1, ++count)
         sum += values[first + static_cast<std::size_t>(std::countr_zero(members))];
@@ -76,15 +76,19 @@ void test_signs(std::span<const WideSigned> by_seed, Ratio confidence, Differenc
   const std::uint64_t bits = std::min<std::uint64_t>({by_seed.size(), wanted, 20});
   const std::uint64_t rejected = rejected_of(bits, confidence);
   if (rejected == 0) return;
-  const std::vector<WideSigned> means = subset_means(by_seed, bits);
-  SIM_ASSERT(2 * rejected <= means.size(), "the two rejected tails do not overlap");
-  Lowest lowest(rejected), negated(rejected);
-  for (const WideSigned mean : means) {
-    lowest.add(mean);
-    negated.add(-mean);
+  SIM_ASSERT(2 * rejected < std::uint64_t{1} << bits, "the two rejected tails do not overlap");
+  if (by_seed.size() == bits) {
+    const auto negated = by_seed | std::views::transform(std::negate{});
+    pair.estimate.low = low_mean_of_all_subsets({std::from_range, by_seed}, rejected);
+    pair.estimate.high = -low_mean_of_all_subsets({std::from_range, negated}, rejected);
+  } else {
+    std::vector<WideSigned> means = means_of_random_subsets(by_seed, bits);
+    const auto end_of_tail = means.begin() + static_cast<std::ptrdiff_t>(rejected);
+    std::ranges::partial_sort(means, end_of_tail);
+    pair.estimate.low = end_of_tail[-1];
+    std::ranges::partial_sort(means, end_of_tail, std::greater{});
+    pair.estimate.high = end_of_tail[-1];
   }
-  pair.estimate.low = lowest.highest();
-  pair.estimate.high = -negated.highest();
   pair.is_significant = *pair.estimate.low > 0 || *pair.estimate.high < 0;
 }
 
