@@ -114,7 +114,11 @@ void Conversation::remember(std::string_view event, std::string_view answer,
   for (const SocketOrder& order : traffic.orders) bytes += bytes_of_traffic(order);
   bytes_ += bytes;
   bytes_of_incarnation_ += bytes;
-  if (is_too_long()) return;
+  if (is_too_long()) {
+    // Nothing can be caught up any more. An assignment would keep the memory of the text.
+    std::string().swap(transcript_);
+    return socket_traffic_.clear();
+  }
   if (traffic.input || !traffic.orders.empty())
     socket_traffic_.emplace_hint(socket_traffic_.end(), transcript_.size(), std::move(traffic));
   transcript_.append(event) += '\n';
