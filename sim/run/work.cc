@@ -64,6 +64,30 @@ void require_faults_fired(const RunView& run, const RunOutcome& outcome, Report&
                            Note("ended_before_faults", text + which)});
 }
 
+// A fault that recurs comes first after one of its gaps, and so may lie beyond the whole run. With
+// random gaps, a run without it is a fair sample.
+void require_recurring_faults_came(const RunView& run, const RunOutcome& outcome, Report& report) {
+  const Duration length = run.scenario.length();
+  if (!outcome.violations.empty() || run.status.is_cut_short) return;
+  std::set<std::size_t> came;  // These index the schedule.
+  for (const FaultRecord& each : outcome.faults) came.insert(each.schedule_index);
+  for (std::size_t i = 0; i < run.scenario.faults.size(); ++i) {
+    const Fault& fault = run.scenario.faults[i];
+    if (!fault.every || fault.optional || fault.at > Time{} + length || came.contains(i)) continue;
+    const std::string_view kind = name_of(fault.action);
+    Note reason("fault_never_fired",
+                formatted("the fault \"{}\" never fired: the run ended within the first gap of its "
+                          "\"every\"; give a longer duration",
+                          kind));
+    reason.with("fault", kind).with("at", fault.at).with("suppressed", false);
+    if (fault.every->min() > length - (fault.at - Time{})) {
+      mark_lacking(run.demands, faults_claim, std::move(reason), report);
+    } else {
+      report.notes.push_back(std::move(reason));
+    }
+  }
+}
+
 // Validation cannot know which programs will say who leads. A fault that has hit the leader of one
 // group, or a guessed one, has tested nothing if another group turns out to have a leader.
 void require_unambiguous_leader(const RunView& run, const RunOutcome& outcome, Report& report) {
@@ -348,6 +372,7 @@ Report find_lack_of_work(const RunView& run, const RunOutcome& outcome, const Re
   };
   if (!std::ranges::all_of(scenario.faults, &Fault::optional)) claim(faults_claim);
   require_faults_fired(run, outcome, report);
+  require_recurring_faults_came(run, outcome, report);
   require_unambiguous_leader(run, outcome, report);
   require_awaited_writes(demands, run.world, outcome, report);
   if (outcome.statistics && !outcome.statistics->converged) {
