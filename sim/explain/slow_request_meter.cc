@@ -107,7 +107,7 @@ class SlowRequestMeter final : public Explainer, public RunListener {
   class Walk;
 
   // The slowest requests are the top 1 %, and those that are as slow within the precision of a
-  // Histogram.
+  // Histogram. Of these, only up to 1 % more count, or a common latency would drown the rare ones.
   SlowRequests finish(const Scenario& scenario) const;
   void add_member(const RequestId& request, std::uint32_t trace, const RequestId& parent);
   bool may_be_among_slowest(Duration latency, Time now);
@@ -429,10 +429,13 @@ void SlowRequestMeter::see_arrival(const Occurrence& seen, const World& world) {
 SlowRequests SlowRequestMeter::finish(const Scenario& scenario) const {
   SlowRequests slowest;
   HashMap<Part, Wide> sums;
-  for (auto at = buckets_.rbegin();
-       at != buckets_.rend() && slowest.count * 100 < latencies_.count(); ++at) {
-    slowest.count += at->second.count;
-    for (const auto& [part, nanoseconds] : at->second.nanoseconds) sums[part] += nanoseconds;
+  const std::uint64_t wanted = (latencies_.count() + 99) / 100;
+  for (auto at = buckets_.rbegin(); at != buckets_.rend() && slowest.count < wanted; ++at) {
+    const Bucket& bucket = at->second;
+    const std::uint64_t taken = std::min(bucket.count, 2 * wanted - slowest.count);
+    slowest.count += taken;
+    for (const auto& [part, nanoseconds] : bucket.nanoseconds)
+      sums[part] += nanoseconds * taken / bucket.count;
   }
   std::map<std::pair<TimeSpent, std::string>, std::map<NodeId, std::uint64_t>> means;
   for (const auto& [part, nanoseconds] : sums) {
