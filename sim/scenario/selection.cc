@@ -180,7 +180,8 @@ bool SelectedRequests::add(const ClientOperation& op, const RequestFailure& fail
   if (!selection.has_tags(op.operation, op.client) ||
       !selection.has_outcome(failure, op.is_degraded))
     return false;
-  requests.throughput.ok += !failure && selection.has_time(op.returned);
+  requests.throughput.ok +=
+      (!failure || !selection.outcomes.empty()) && selection.has_time(op.returned);
   if (!selection.has_time(op.invoked)) return false;
   if (failure) {
     ++requests.failed;

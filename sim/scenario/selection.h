@@ -42,6 +42,10 @@ struct RequestSelection {
   bool has_tags(Operation operation, NodeId client) const;
   bool has_time(Time at) const { return span.from <= at && at < span.to; }
   bool has_outcome(const RequestFailure& failure, bool is_degraded = false) const;
+  // Whether a request with the tags began before the span, and did not end before it.
+  bool is_open_at_start(const ClientOperation& op) const {
+    return op.invoked < span.from && span.from <= op.returned && has_tags(op.operation, op.client);
+  }
 };
 
 // Reads the text between the braces. A name that the scenario lacks selects nothing.

@@ -92,18 +92,25 @@ def is_selected(request, tags):
     return has_tags(request, tags) and span_of(tags)[0] <= request.start < span_of(tags)[1]
 
 
-def request_metrics(requests, endings, tags, start, end):
+def waits_at_start(request, tags, workload):
+    return ("closed" in workload["arrivals"] and has_tags(request, tags)
+            and request.start < span_of(tags)[0] <= request.end)
+
+
+def request_metrics(requests, endings, tags, workload, start, end):
     """`endings` are the same requests in a longer run, in which all of them end."""
     chosen = [each for each in endings if is_selected(each, tags)]
     first, last = span_of(tags)
     seconds = (min(last, end) - max(first, start)) / 1e9
-    arrived = sum(each.outcome == "ok" and first <= each.end < last and has_tags(each, tags)
+    counted = ("ok", "failed", "abandoned") if "outcome" in tags else ("ok",)
+    arrived = sum(each.outcome in counted and first <= each.end < last and has_tags(each, tags)
                   for each in requests)
     metrics = latency_metrics(chosen) if chosen else {"failed": None, "p50_ns": None}
     metrics["throughput"] = pytest.approx(arrived / seconds, abs=1e-3) if seconds > 0 else None
     if "outcome" in tags:
         return metrics
-    own = [each for each in requests if is_selected(each, tags)]
+    own = [dataclasses.replace(each, start=max(each.start, first)) for each in requests
+           if is_selected(each, tags) or waits_at_start(each, tags, workload)]
     return metrics | {
         "longest_outage_ns": longest_outage(own, end) if own else None,
         "last_failure_ns": max((min(each.end, end) for each in chosen if each.outcome != "ok"),
@@ -130,10 +137,11 @@ def availability(requests, endings, tags, workload, trace, end):
     crashes = crashes_in(trace)
     good = counted = 0
     for request, ending in zip(requests, endings):
-        if not is_selected(ending, tags):
+        if not is_selected(ending, tags) and not waits_at_start(ending, tags, workload):
             continue
         is_closed = "closed" in workload["arrivals"]
-        weight = time_covered(request, requests, crashes, end) if is_closed else 1
+        early = max(0, span_of(tags)[0] - request.start)
+        weight = max(0, time_covered(request, requests, crashes, end) - early) if is_closed else 1
         counted += weight * (ending.outcome != "abandoned")
         good += weight * (ending.outcome == "ok" and ending.duration <= limit)
     return pytest.approx(good / counted, abs=1e-6) if counted else None
@@ -333,7 +341,7 @@ def test_each_metric_follows_from_the_result_files(number):
         "messages_per_operation": pytest.approx(messages / successes) if successes else None}
     chance = random.Random(number)
     for tags in {}, *(draw_selection(chance, requests) for _ in range(3)):
-        metrics = request_metrics(requests, endings, tags, start, end)
+        metrics = request_metrics(requests, endings, tags, workload, start, end)
         if workload["latency_limit"]:
             metrics["availability"] = availability(requests, endings, tags, workload, trace, end)
         expected |= {with_selection(key, tags): value for key, value in metrics.items()}

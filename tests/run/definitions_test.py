@@ -32,6 +32,33 @@ def test_the_outage_of_writes_leaves_out_the_warm_up(folder):
     answer(folder, scenario, "--require", "write_outage<1s", "--set", "workload.measure_from=7s")
 
 
+PAUSED = {"nodes": {"web": {"algorithm": "endpoint",
+                            "config": {"service": "50ms", "concurrency": 100}}},
+          "network": {"latency": "0s"},
+          "workload": {"clients": 2, "arrivals": {"closed": 1}, "timeout": "60s",
+                       "latency_limit": "100ms"},
+          "faults": [{"at": "4s", "pause": "web", "for": "2s"}]}
+
+
+@pytest.mark.needs("balancing")
+def test_a_closed_loop_that_waits_at_the_start_of_a_span_is_down_in_it(folder):
+    metrics = answer(folder, PAUSED, "--metrics",
+                     "availability{from:5s},longest_outage{from:5s}")["metrics"]
+    assert metrics["availability{from:5s}"] == pytest.approx(0.8, abs=0.02)
+    assert metrics["longest_outage{from:5s}_ns"] == pytest.approx(SECOND, rel=0.06)
+
+
+@pytest.mark.needs("balancing")
+def test_a_common_latency_does_not_drown_the_slowest_requests(folder):
+    assert answer(folder, PAUSED)["slowest"]["parts"][0]["spent"] == "stalled"
+
+
+@pytest.mark.needs("balancing")
+def test_a_recurring_fault_that_never_comes_leaves_the_run_undecided(folder):
+    rare = PAUSED | {"faults": [{"every": "30s", "pause": "web", "for": "3s"}]}
+    assert answer(folder, rare, code=2)["reasons"][0]["code"] == "fault_never_fired"
+
+
 @pytest.mark.needs("replication")
 def test_the_median_of_writes_ranks_failures_last(folder):
     scenario = {"nodes": {"s": {"count": 3, "algorithm": "quorum_store"}},

@@ -10,10 +10,11 @@ namespace ballast {
 namespace {
 
 // REQUIRES the end of a request.
-bool counts_in(const RequestSelection& selection, const HistoryLine& line) {
+bool counts_in(const RequestSelection& selection, const HistoryLine& line, bool is_closed_loop) {
   const ClientOperation& op = *line.operation;
   return !line.is_abandoned && selection.has_tags(op.operation, op.client) &&
-         selection.has_time(op.invoked) && selection.has_outcome(line.failure, op.is_degraded);
+         (selection.has_time(op.invoked) || (is_closed_loop && selection.is_open_at_start(op))) &&
+         selection.has_outcome(line.failure, op.is_degraded);
 }
 
 // Gives each request of a closed loop the time from its start to the next request of its session.
@@ -47,8 +48,9 @@ class SessionTimelines {
     if (line.invocation) {
       if (last) tally.add(last->is_good, observed_part({last->invoked, op.invoked}, op.client));
       last.reset();
-    } else if (counts_in(selection_, line)) {
-      last = {op.invoked, tally.is_good(op.succeeded(), op.returned - op.invoked)};
+    } else if (counts_in(selection_, line, /*is_closed_loop=*/true)) {
+      last = {std::max(op.invoked, selection_.span.from),
+              tally.is_good(op.succeeded(), op.returned - op.invoked)};
     }
   }
 
@@ -59,7 +61,7 @@ class SessionTimelines {
 
  private:
   struct EndedRequest {
-    Time invoked;
+    Time invoked;  // This is not before the selected span.
     bool is_good = false;
   };
   struct ClosedClient {
@@ -132,7 +134,7 @@ class Availability final : public ListeningMetric {
     const ClientOperation& op = *line.operation;
     if (timelines_) {
       timelines_->record(line, ended_);
-    } else if (!line.invocation && counts_in(selection_, line)) {
+    } else if (!line.invocation && counts_in(selection_, line, /*is_closed_loop=*/false)) {
       ended_.add(ended_.is_good(op.succeeded(), op.returned - op.invoked), {});
     }
   }

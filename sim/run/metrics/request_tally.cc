@@ -10,19 +10,46 @@ RequestTally::RequestTally(const RequestSelection& selection,
 
 void RequestTally::record(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
-  if (selects(op)) follow_outage(line);
-  if (line.invocation || (end_ && op.number >= end_->begun) || !selected_.add(op, line.failure))
-    return;
-  if (line.failure) {
+  if (open_before_span_ > 0) enter_span(line.at());
+  if (selects(op)) {
+    follow_outage(line);
+  } else if (op.invoked < selection_.span.from) {
+    follow_earlier_request(line);
+  }
+  if (line.invocation || (end_ && op.number >= end_->begun)) return;
+  const bool is_selected = selected_.add(op, line.failure);
+  if (is_selected && line.failure) {
     ++failures_[line.failure];
     failing_clients_.insert(op.client);
     if (end_) ++open_requests_.failures;
     if (!end_) last_failure_ = op.returned;
   }
   if (!end_ || line.is_abandoned) return;
+  if (!is_selected &&
+      !(waits_into_span(op) && selection_.has_outcome(line.failure, op.is_degraded)))
+    return;
   AvailabilityTally& availability = open_requests_.availability;
   availability.add(availability.is_good(op.succeeded(), op.returned - op.invoked),
-                   end_->at - op.invoked);
+                   time_until_end(op));
+}
+
+void RequestTally::follow_earlier_request(const HistoryLine& line) {
+  const ClientOperation& op = *line.operation;
+  if (!open_requests_.availability.weighs_by_time || !selection_.has_tags(op.operation, op.client))
+    return;
+  if (line.at() >= selection_.span.from) return follow_outage(line);
+  line.invocation ? ++open_before_span_ : --open_before_span_;
+}
+
+void RequestTally::enter_span(Time now) {
+  for (; open_before_span_ > 0 && now >= selection_.span.from; --open_before_span_) {
+    outages_.record(RequestEvent::began, selection_.span.from);
+    begun_ += !end_;
+  }
+}
+
+Duration RequestTally::time_until_end(const ClientOperation& op) const {
+  return std::max(end_->at - std::max(op.invoked, selection_.span.from), Duration{});
 }
 
 void RequestTally::follow_outage(const HistoryLine& line) {
@@ -38,6 +65,7 @@ void RequestTally::follow_outage(const HistoryLine& line) {
 // may have recovered unnoticed.
 void RequestTally::end_duration(Time now, const Period& asking, std::uint64_t begun,
                                 bool may_be_over) {
+  enter_span(now);
   selected_.close(asking);
   End& end = end_.emplace(End{now, begun, outages_.longest(now)});
   open_requests_.count = outages_.open_requests();
@@ -52,7 +80,7 @@ void RequestTally::end_duration(Time now, const Period& asking, std::uint64_t be
 }
 
 void RequestTally::give_up(const ClientOperation& op, Time now, Guess guess) {
-  if (!selects(op)) return;
+  if (!selects(op) && !waits_into_span(op)) return;
   open_requests_.are_estimated = true;
   end_.value().has_overdue_request |= guess == Guess::is_overdue;
   if (guess == Guess::fails) {
@@ -63,7 +91,7 @@ void RequestTally::give_up(const ClientOperation& op, Time now, Guess guess) {
             .failure = {FailureCause::of(FailureReason::unfinished), op.client}});
   } else if (guess == Guess::is_overdue ||
              now - op.invoked > open_requests_.availability.latency_limit) {
-    open_requests_.availability.add(false, end_->at - op.invoked);
+    open_requests_.availability.add(false, time_until_end(op));
   }
 }
 

@@ -72,7 +72,14 @@ class RequestTally {
   bool selects(const ClientOperation& op) const {
     return selection_.has_tags(op.operation, op.client) && selection_.has_time(op.invoked);
   }
+  // A session of a closed loop sends nothing while it waits, so the rest of that wait must count.
+  bool waits_into_span(const ClientOperation& op) const {
+    return open_requests_.availability.weighs_by_time && selection_.is_open_at_start(op);
+  }
   void follow_outage(const HistoryLine& line);
+  void follow_earlier_request(const HistoryLine& line);
+  void enter_span(Time now);
+  Duration time_until_end(const ClientOperation& op) const;
 
   RequestSelection selection_;
   SelectedRequests selected_;
@@ -80,6 +87,7 @@ class RequestTally {
   FailureCounts failures_;
   std::set<NodeId> failing_clients_;
   std::uint64_t begun_ = 0;
+  std::uint64_t open_before_span_ = 0;  // These join the outages when the span begins.
   Time last_failure_;
   OutageTracker outages_;
   LatestRequest latest_request_;
