@@ -4,6 +4,7 @@
 
 #include "sim/base/cancellation.h"
 #include "sim/base/text.h"
+#include "sim/scenario/metrics.h"
 #include "sim/scenario/selection.h"
 #include "sim/trials/judge.h"
 #include "sim/trials/steady_window.h"
@@ -22,11 +23,22 @@ constexpr std::uint64_t sure_requests = 512;
 constexpr std::uint64_t cheap_run_events = 100'000;
 constexpr std::uint64_t max_backlog = 50'000;
 
-// A bound on a count or an extreme means something else in a longer run.
+// A bound on a count or an extreme is stricter in a longer run.
 bool depends_on_duration(const Requirement& bound) {
   const Metric& metric = bound.metric;
-  if (metric.is_pooled()) return metric.statistic == RequestStatistic::max;
-  return metric.unit == MetricUnit::count || metric.unit == MetricUnit::duration;
+  const auto only_grows = [&](const ServiceMetric& each) {
+    return each.only_grows && each.info.name == metric.figure();
+  };
+  return metric.unit == MetricUnit::count || metric.statistic == RequestStatistic::max ||
+         std::ranges::any_of(service_metrics(), only_grows);
+}
+
+// Such bounds are meant for the usual duration, provided that it meets the faults. No other bound
+// may be judged there, or adding one of them could turn a miss into a pass.
+bool asks_about_usual_duration(const Scenario& s) {
+  return s.expect && (s.expect->verdict != Verdict::held ||
+                      (!s.expect->bounds.empty() && *cycle_of(s) * 2 <= s.duration &&
+                       std::ranges::all_of(s.expect->bounds, depends_on_duration)));
 }
 
 bool has_steady_state(const CellPlan& cell) {
@@ -40,9 +52,7 @@ bool has_steady_state(const CellPlan& cell) {
   return !workload.is_finite() && !workload.measure_from &&
          !std::holds_alternative<RateCurve>(workload.arrivals) &&
          !workload.has_final_reads_within_duration() && workload.earliest_start() < s.duration &&
-         latest_selected_time(s) - Time{} <= max_steady_length / 4 &&
-         (!s.expect || (s.expect->verdict == Verdict::held &&
-                        std::ranges::none_of(s.expect->bounds, depends_on_duration)));
+         latest_selected_time(s) - Time{} <= max_steady_length / 4 && !asks_about_usual_duration(s);
 }
 
 // `length` counts from the start of the workload. The warm-up and the window have whole cycles,
