@@ -83,8 +83,11 @@ void LoadCells::measure_light_loads() {
   single_rate_ = single_client_.throughput;
   if (scenario_->faults.empty()) return;
   // One client overloads nothing, so it shows how much the faults slow the system down.
+  // If errors take no time, it may never get past such a fault.
+  Scenario limited = *scenario_;
+  limited.budget.events = std::min<std::uint64_t>(limited.budget.events, 5'000'000);
   const std::uint64_t slowed =
-      point_at(*scenario_, {.clients = 1}, single_client_requests, 1).throughput;
+      point_at(limited, {.clients = 1}, single_client_requests, 1).throughput;
   if (slowed > 0) single_rate_ = std::min(single_rate_, slowed);
   OfferedLoad light{three_digits(single_rate_ / 2)};
   for (int halvings = 0; halvings < max_halvings && single_client_.keep_up(); ++halvings) {

@@ -32,11 +32,12 @@ constexpr std::uint64_t max_cycle_requests = 300'000;
 // Finds the window of a run, measures it, and then stops the run.
 class LoadWindow final : public Recorder {
  public:
-  LoadWindow(const LoadPlan& plan, OfferedLoad load)
+  LoadWindow(const LoadPlan& plan, OfferedLoad load, Time earliest)
       : requests_(std::max(plan.requests, requests_per_open_request * load.clients)),
         in_overload_(plan.in_overload),
         warms_up_for_(std::max(requests_, plan.warms_up_for)),
-        next_warmup_test_(warms_up_for_ / 2) {}
+        next_warmup_test_(warms_up_for_ / 2),
+        earliest_(earliest) {}
 
   bool wants_findings() const override { return false; }
 
@@ -47,7 +48,7 @@ class LoadWindow final : public Recorder {
     start_ = Time{} + start_of_workload(scenario);
     usage = usage_before = std::vector<Usage>(scenario.server_count());
     earliest_ =
-        std::max(scenario.measured_from(),
+        std::max(earliest_,
                  saturating_add(start_, workload.jobs ? workload.jobs->warmup_time() : Duration{}));
     if (keeps_its_times(scenario)) {
       latest_ = Time{} + std::min(scenario.length(), workload.stop.value_or(Duration::max()));
@@ -237,6 +238,15 @@ class LoadWindow final : public Recorder {
   std::uint64_t priming_requests_ = 0;  // These came before the present warm-up.
 };
 
+// The metrics of the service count from a time that a run must know beforehand. They may cover its
+// warm-up, but neither the free filling of the caches nor a part of a cycle of the faults.
+Time start_of_service_metrics(const Scenario& s, const LoadWindow& first_run) {
+  const bool are_asked = !std::ranges::all_of(s.asked_metrics, &Metric::is_pooled);
+  const bool has_cycle = cycle_of_faults(s) > Duration{} && first_run.to;
+  if (has_cycle && (are_asked || s.workload->latency_limit)) return first_run.window->from();
+  return are_asked ? first_run.primed_at : Time{};
+}
+
 // In a short window, the busiest of a hundred equal servers has mostly been unlucky. So among
 // independent servers, the warm-up chooses the busiest and the window measures it.
 auto busiest_by_group(const Scenario& s, const LoadWindow& window) {
@@ -404,19 +414,16 @@ Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t se
 
 RunRow measure_load(const Scenario& scenario, OfferedLoad load, const LoadPlan& plan,
                     std::span<const Metric> metrics, RunPlace place) {
-  const Scenario s = under_load(scenario, load, place.seed);
-  LoadWindow recorder(plan, load);
+  Scenario s = under_load(scenario, load, place.seed);
+  LoadWindow recorder(plan, load, scenario.measured_from());
   RunDemands demands = demands_of(s);
   demands.checks = plan.checks;
   demands.follows_open_requests = false;
   RunOutcome outcome = run(s, demands, {.recorder = &recorder, .stop = &recorder.stop});
-  // The metrics of the service cover the warm-up, but must not cover the free filling of the
-  // caches.
-  if (s.measured_from() == Time{} && recorder.primed_at > Time{} &&
-      !std::ranges::all_of(s.asked_metrics, &Metric::is_pooled)) {
-    Scenario later = scenario;
-    later.workload->measure_from = recorder.primed_at - Time{};
-    return measure_load(later, load, plan, metrics, place);
+  if (const Time from = start_of_service_metrics(s, recorder); from > s.measured_from()) {
+    s.workload->measure_from = from - Time{};
+    recorder = LoadWindow(plan, load, scenario.measured_from());
+    outcome = run(s, demands, {.recorder = &recorder, .stop = &recorder.stop});
   }
   outcome.claims.clear();
   if (!outcome.violations.empty() || !recorder.to || *recorder.to == recorder.window->from()) {

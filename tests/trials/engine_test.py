@@ -181,8 +181,8 @@ def test_runs_grow_until_they_have_met_the_rare_long_jobs(folder):
 
 @pytest.mark.parametrize("first", [{"at": "4s"}, {}])
 def test_runs_that_are_too_short_for_a_recurring_fault_give_no_interval(folder, first):
-    mean = mean_of_sweep(folder, QUEUE, budget={"events": 200_000},
-                         faults=[{**first, "every": "24h", "for": "3s", "pause": 1}])
+    mean = mean_of_sweep(folder, QUEUE, budget={"events": 200_000}, faults=[
+        {**first, "every": {"exponential": "24h"}, "for": "3s", "pause": 1}])
     assert (mean["settled"], mean["low"], mean["high"]) == (False, None, None)
 
 
@@ -236,6 +236,21 @@ def test_a_selected_time_does_not_keep_the_runs_from_settling(folder):
     for name in "p99_ns", "p99{from:15s}_ns":
         assert row[name]["value"] == pytest.approx(460e6, rel=0.2)
     assert row["mean{to:200ms}_ns"]["value"] < 50e6
+
+
+def test_a_further_bound_turns_no_miss_into_a_pass(folder):
+    save(folder, workload={**QUEUE["workload"], "arrivals": {"poisson": "97/s"}})
+    answer("sweep s.json --profile none --seeds 1..3 --require p99<1s --require max<1h", 3)
+    save(folder, faults=[{"every": "30s", "for": "3s", "pause": 1}])
+    answer("sweep s.json --seeds 1..3 --require longest_outage<1s", 3)
+
+
+def test_the_availability_of_a_curve_has_whole_cycles_of_the_faults(folder):
+    save(folder, workload={**QUEUE["workload"], "latency_limit": "1s"},
+         faults=[{"every": "30s", "for": "3s", "fail_requests": "web"}])
+    answer("curve s.json --load 50 --no-plot --no-bottleneck --out out")
+    point, = rows_of(folder / "out/curve.csv")
+    assert float(point["availability"]) == pytest.approx(0.9, abs=0.01)
 
 
 def test_a_curve_measures_after_a_selected_start_and_refuses_an_end(folder):
