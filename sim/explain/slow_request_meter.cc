@@ -107,7 +107,7 @@ class SlowRequestMeter final : public Explainer, public RunListener {
   class Walk;
 
   // The slowest requests are the top 1 %, and those that are as slow within the precision of a
-  // Histogram. Of these, only up to 1 % more count, or a common latency would drown the rare ones.
+  // Histogram. Those are left out if they are more than another 1 %, and would drown the rest.
   SlowRequests finish(const Scenario& scenario) const;
   void add_member(const RequestId& request, std::uint32_t trace, const RequestId& parent);
   bool may_be_among_slowest(Duration latency, Time now);
@@ -432,7 +432,8 @@ SlowRequests SlowRequestMeter::finish(const Scenario& scenario) const {
   const std::uint64_t wanted = (latencies_.count() + 99) / 100;
   for (auto at = buckets_.rbegin(); at != buckets_.rend() && slowest.count < wanted; ++at) {
     const Bucket& bucket = at->second;
-    const std::uint64_t taken = std::min(bucket.count, 2 * wanted - slowest.count);
+    const std::uint64_t taken =
+        slowest.count + bucket.count > 2 * wanted ? wanted - slowest.count : bucket.count;
     slowest.count += taken;
     for (const auto& [part, nanoseconds] : bucket.nanoseconds)
       sums[part] += nanoseconds * taken / bucket.count;

@@ -68,7 +68,7 @@ void require_faults_fired(const RunView& run, const RunOutcome& outcome, Report&
 // random gaps, a run without it is a fair sample.
 void require_recurring_faults_came(const RunView& run, const RunOutcome& outcome, Report& report) {
   const Duration length = run.scenario.length();
-  if (!outcome.violations.empty() || run.status.is_cut_short) return;
+  if (!outcome.violations.empty() || run.world.now() < Time{} + length) return;
   std::set<std::size_t> came;  // These index the schedule.
   for (const FaultRecord& each : outcome.faults) came.insert(each.schedule_index);
   for (std::size_t i = 0; i < run.scenario.faults.size(); ++i) {

@@ -114,7 +114,8 @@ def request_metrics(requests, endings, tags, workload, start, end):
     return metrics | {
         "longest_outage_ns": longest_outage(own, end) if own else None,
         "last_failure_ns": max((min(each.end, end) for each in chosen if each.outcome != "ok"),
-                               default=0) if own else None}
+                               default=0)
+        if any(is_selected(each, tags) for each in requests) else None}
 
 
 def with_selection(key, tags):

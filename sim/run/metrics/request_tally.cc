@@ -37,15 +37,15 @@ void RequestTally::follow_earlier_request(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   if (!open_requests_.availability.weighs_by_time || !selection_.has_tags(op.operation, op.client))
     return;
-  if (line.at() >= selection_.span.from) return follow_outage(line);
   line.invocation ? ++open_before_span_ : --open_before_span_;
+  if (has_entered_span_) follow_outage(line);
 }
 
 void RequestTally::enter_span(Time now) {
-  for (; open_before_span_ > 0 && now >= selection_.span.from; --open_before_span_) {
+  if (has_entered_span_ || now < selection_.span.from) return;
+  has_entered_span_ = true;
+  for (std::uint64_t i = 0; i < open_before_span_; ++i)
     outages_.record(RequestEvent::began, selection_.span.from);
-    begun_ += !end_;
-  }
 }
 
 Duration RequestTally::time_until_end(const ClientOperation& op) const {
@@ -65,10 +65,10 @@ void RequestTally::follow_outage(const HistoryLine& line) {
 // may have recovered unnoticed.
 void RequestTally::end_duration(Time now, const Period& asking, std::uint64_t begun,
                                 bool may_be_over) {
-  enter_span(now);
+  if (now > selection_.span.from) enter_span(now);
   selected_.close(asking);
   End& end = end_.emplace(End{now, begun, outages_.longest(now)});
-  open_requests_.count = outages_.open_requests();
+  open_requests_.count = outages_.open_requests() - (has_entered_span_ ? open_before_span_ : 0);
   const std::optional<Outage> last = outages_.ongoing(now);
   if (!last) {
     end.ended_outage.emplace();

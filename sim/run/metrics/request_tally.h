@@ -87,7 +87,9 @@ class RequestTally {
   FailureCounts failures_;
   std::set<NodeId> failing_clients_;
   std::uint64_t begun_ = 0;
-  std::uint64_t open_before_span_ = 0;  // These join the outages when the span begins.
+  // These open requests began before the span. They count only in its outages and availability.
+  std::uint64_t open_before_span_ = 0;
+  bool has_entered_span_ = false;
   Time last_failure_;
   OutageTracker outages_;
   LatestRequest latest_request_;
