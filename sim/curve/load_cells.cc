@@ -76,7 +76,10 @@ void LoadCells::measure_light_loads() {
                             std::uint64_t runs) {
     const MeasuredCell cell =
         trials_->measure({order_for(s, load, {requests}, options_->seeds.first(runs))}).front();
-    if (load.clients > 0 && options_->loads.empty()) note_trouble(load, cell, !s.faults.empty());
+    // With faults, the single client may spend its small budget, and that is no trouble.
+    const bool matters = s.faults.empty() || cell.totals.violated > 0;
+    if (load.clients > 0 && options_->loads.empty() && matters)
+      note_trouble(load, cell, !s.faults.empty());
     return point_of(load, cell, options_->metrics, options_->objectives, /*cost_of_faults=*/0);
   };
   single_client_ = point_at(calm, {.clients = 1}, single_client_requests, 1);

@@ -409,9 +409,10 @@ struct Workload {
       field("stop", &Workload::stop,
             "The time at which requests stop; null for the end of the run.")
           .applies(without_script),
-      field("measure_from", &Workload::measure_from,
-            "The end of the warm-up. Every metric that takes the tag `from` has this time by "
-            "default, also in a bound. With null, all requests count.")};
+      field(
+          "measure_from", &Workload::measure_from,
+          "The end of the warm-up. Every metric that takes the tag `from` begins no earlier, "
+          "also in a bound, unless its tag `to` ends it by then. With null, all requests count.")};
 };
 bool read(const Value& v, Workload& out, Reader& r, const Limits& limits = {});
 void write_json(JsonWriter& w, const Workload& v);

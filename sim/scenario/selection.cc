@@ -127,7 +127,6 @@ bool RequestSelection::has_outcome(const RequestFailure& failure, bool is_degrad
 
 RequestSelection selection_of(std::string_view tags, const Scenario& scenario) {
   RequestSelection selection;
-  std::optional<Time> from;
   for (const Tag& tag : tags_in(tags)) {
     if (tag.name == "operation") {
       for (const std::string& name : tag.alternatives())
@@ -139,11 +138,11 @@ RequestSelection selection_of(std::string_view tags, const Scenario& scenario) {
     }
     if (tag.name == "client") selection.clients = nodes_named(tag, scenario);
     if (tag.name == "zone") selection.zone = nodes_named(tag, scenario);
-    if (tag.name == "from") from = time_of(tag).value_or(Time{});
+    if (tag.name == "from") selection.span.from = time_of(tag).value_or(Time{});
     if (tag.name == "to") selection.span.to = time_of(tag).value_or(Time::max());
   }
-  const Time usual = scenario.measured_from();
-  selection.span.from = from.value_or(usual < selection.span.to ? usual : Time{});
+  if (scenario.measured_from() < selection.span.to)
+    selection.span.from = std::max(selection.span.from, scenario.measured_from());
   return selection;
 }
 

@@ -25,13 +25,12 @@ CellClaim claim_over_runs(const ClaimTotal& total) {
                             : formatted("judged in only {} of {}", with_commas(total.met),
                                         counted(total.met + left_out, "run"));
   }
-  claim.why =
-      Note(is_decisive ? NoteCode("claim_not_met") : NoteCode("claim_not_judged"),
-           formatted("{} is {}; seed {}{}: {}", claim.title(), extent, first.seed,
-                     first.variant.is_as_written ? " without random faults" : "", first.sentence))
-          .with("claim", claim.title())
-          .with("seed", first.seed)
-          .with("reason", first.code);
+  claim.why = Note(is_decisive ? NoteCode("claim_not_met") : NoteCode("claim_not_judged"),
+                   formatted("{} is {}; seed {}{}: {}", claim.title(), extent, first.seed,
+                             first.variant.is_as_written ? " as written" : "", first.sentence))
+                  .with("claim", claim.title())
+                  .with("seed", first.seed)
+                  .with("reason", first.code);
   return claim;
 }
 

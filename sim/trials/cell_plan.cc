@@ -6,6 +6,7 @@
 #include "sim/base/invocation.h"
 #include "sim/base/text.h"
 #include "sim/nemesis/random_faults.h"
+#include "sim/scenario/metrics.h"
 #include "sim/scenario/notes.h"
 #include "sim/scenario/programs.h"
 
@@ -19,6 +20,15 @@ std::uint64_t larger_limit(std::uint64_t given, std::uint64_t usual) {
 }
 
 }  // namespace
+
+bool depends_on_duration(const Requirement& bound) {
+  const Metric& metric = bound.metric;
+  const auto only_grows = [&](const ServiceMetric& each) {
+    return each.only_grows && each.info.name == metric.figure();
+  };
+  return metric.unit == MetricUnit::count || metric.statistic == RequestStatistic::max ||
+         std::ranges::any_of(service_metrics(), only_grows);
+}
 
 void CellPlan::describe() {
   spec.name = scenario.name;
@@ -55,6 +65,15 @@ Scenario CellPlan::scenario_of(std::uint64_t seed, RunVariant variant) const {
                         ? with_random_faults(scenario, *profile, seed, baseline_runs)
                         : scenario;
   of_run.seed = seed;
+  if (usual_duration) {
+    std::erase_if(of_run.expect->bounds, [&](const Requirement& bound) {
+      return depends_on_duration(bound) != variant.is_as_written;
+    });
+    if (variant.is_as_written) {
+      of_run.duration = *usual_duration;
+      of_run.workload->measure_from.reset();
+    }
+  }
   if (variant.has_empty_disks) of_run.kept_disks.reset();
   if (variant.has_larger_budget) {
     of_run.budget.events = spec.larger_events;
@@ -80,6 +99,10 @@ std::string run_command(const CellSpec& cell, std::uint64_t seed, RunVariant var
   CellSpec varied;
   for (std::size_t i = 0; i + 1 < cell.arguments.size(); i += 2) {
     if (variant.is_as_written && cell.arguments[i] == "--profile") continue;
+    const bool is_of_growth =
+        cell.warmup && (cell.arguments[i + 1].starts_with("duration=") ||
+                        cell.arguments[i + 1].starts_with("workload.measure_from="));
+    if (variant.is_as_written && is_of_growth) continue;
     if (variant.has_empty_disks && cell.arguments[i + 1].starts_with("kept_disks=")) continue;
     varied.arguments.insert(varied.arguments.end(), {cell.arguments[i], cell.arguments[i + 1]});
   }

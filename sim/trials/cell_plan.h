@@ -17,7 +17,7 @@ namespace ballast {
 
 // Says how a run differs from the one that its cell and its seed stand for.
 struct RunVariant {
-  // The run has no random faults, because the scenario's bounds are meant for its own.
+  // The run has no random faults and has not grown, because some bounds are meant for that.
   bool is_as_written = false;
   bool has_larger_budget = false;  // A first attempt has spent the usual one.
   bool has_empty_disks = false;    // In a first attempt, a server has refused its kept disk.
@@ -71,11 +71,17 @@ struct CellSpec {
   friend bool operator==(const CellSpec&, const CellSpec&) = default;
 };
 
+// A bound on a count or an extreme means something else in a longer run.
+bool depends_on_duration(const Requirement& bound);
+
 struct CellPlan {
   CellSpec spec;
   Scenario scenario;
   std::optional<Profile> profile = {};
   BaselineRuns baseline_runs = {};
+  // This is set if the runs have grown, and some bounds depend on the duration. Only the run that
+  // is as written has those bounds, and this duration.
+  std::optional<Duration> usual_duration = {};
 
   // Derives the other members of `spec` from the scenario. Call it after the last change of that.
   void describe();

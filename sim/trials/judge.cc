@@ -129,9 +129,10 @@ JudgedRun run_variant(const CellPlan& cell, const RunQuestion& question, RunPlac
   demands.limits_search = !variant.has_larger_budget;
   if (!question.judges) demands = demands.for_measuring();
   CellRecorder recorder(scenario, question.digests_jobs);
-  const bool records = cell.spec.warmup || question.digests_jobs;
+  const bool has_window = cell.spec.warmup && !variant.is_as_written;
+  const bool records = has_window || question.digests_jobs;
   RunOutcome outcome = run(scenario, demands, {.recorder = records ? &recorder : nullptr});
-  if (cell.spec.warmup) recorder.close_window(scenario, outcome);
+  if (has_window) recorder.close_window(scenario, outcome);
   RunRow row = row_of(scenario, outcome, question.metrics, place,
                       cell.profile && !variant.is_as_written, variant);
   row.jobs = std::move(recorder.digests);
@@ -141,6 +142,13 @@ JudgedRun run_variant(const CellPlan& cell, const RunQuestion& question, RunPlac
 
 JudgedRun judge_seed(const CellPlan& cell, const RunQuestion& question, RunPlace place) {
   JudgedRun judged = run_within_budget(cell, question, place, /*is_as_written=*/false);
+  if (cell.usual_duration && question.judges) {
+    const JudgedRun other = run_within_budget(cell, question, place, /*is_as_written=*/true);
+    if (other.row.verdict == Verdict::violated && judged.row.verdict != Verdict::violated)
+      return other;
+    join_claims(judged.row.totals.claims, other.row.totals.claims);
+    judged.row.count_claims();
+  }
   if (!cell.profile) return judged;
   if (has_objectives(judged.row.totals)) {
     JudgedRun other = run_within_budget(cell, question, place, /*is_as_written=*/true);

@@ -29,8 +29,8 @@ JudgedRun run_variant(const CellPlan& cell, const RunQuestion& question, RunPlac
                       RunVariant variant);
 
 // Makes as many runs as the claims of the seed need: one with a larger budget if the first has
-// spent its own, and one without the random faults if the scenario has objectives. A seed has one
-// row. That is the run with random faults, unless only the other is violated.
+// spent its own, and one as written if the scenario has objectives that random faults or a longer
+// run would distort. A seed has one row. That is the first run, unless only the other is violated.
 JudgedRun judge_seed(const CellPlan& cell, const RunQuestion& question, RunPlace place);
 
 }  // namespace ballast

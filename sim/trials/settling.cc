@@ -4,7 +4,6 @@
 
 #include "sim/base/cancellation.h"
 #include "sim/base/text.h"
-#include "sim/scenario/metrics.h"
 #include "sim/scenario/selection.h"
 #include "sim/trials/judge.h"
 #include "sim/trials/steady_window.h"
@@ -23,21 +22,9 @@ constexpr std::uint64_t sure_requests = 512;
 constexpr std::uint64_t cheap_run_events = 100'000;
 constexpr std::uint64_t max_backlog = 50'000;
 
-// A bound on a count or an extreme is stricter in a longer run.
-bool depends_on_duration(const Requirement& bound) {
-  const Metric& metric = bound.metric;
-  const auto only_grows = [&](const ServiceMetric& each) {
-    return each.only_grows && each.info.name == metric.figure();
-  };
-  return metric.unit == MetricUnit::count || metric.statistic == RequestStatistic::max ||
-         std::ranges::any_of(service_metrics(), only_grows);
-}
-
-// Such bounds are meant for the usual duration, provided that it meets the faults. No other bound
-// may be judged there, or adding one of them could turn a miss into a pass.
-bool asks_about_usual_duration(const Scenario& s) {
+bool asks_only_about_usual_duration(const Scenario& s) {
   return s.expect && (s.expect->verdict != Verdict::held ||
-                      (!s.expect->bounds.empty() && *cycle_of(s) * 2 <= s.duration &&
+                      (!s.expect->bounds.empty() &&
                        std::ranges::all_of(s.expect->bounds, depends_on_duration)));
 }
 
@@ -52,7 +39,7 @@ bool has_steady_state(const CellPlan& cell) {
   return !workload.is_finite() && !workload.measure_from &&
          !std::holds_alternative<RateCurve>(workload.arrivals) &&
          !workload.has_final_reads_within_duration() && workload.earliest_start() < s.duration &&
-         latest_selected_time(s) - Time{} <= max_steady_length / 4 && !asks_about_usual_duration(s);
+         !asks_only_about_usual_duration(s);
 }
 
 // `length` counts from the start of the workload. The warm-up and the window have whole cycles,
@@ -135,9 +122,10 @@ void settle(std::span<CellPlan> sides, std::uint64_t seeds, Trials& trials) {
   Duration first;
   for (const CellPlan& side : sides) {
     const Scenario& s = side.scenario;
-    // The warm-up covers each time that a metric names, so a selection means what it says.
+    // The warm-up covers each time that a metric names, so a span that ends keeps its beginning.
     const Duration start = s.workload->earliest_start();
-    first = std::max({first, s.duration - start, (latest_selected_time(s) - Time{} - start) * 4});
+    const Duration named = std::min(latest_selected_time(s) - Time{}, max_steady_length / 4);
+    first = std::max({first, s.duration - start, (named - start) * 4});
     pilots.push_back({side});
     pilots.back().cell.scenario.budget.events = std::min(s.budget.events, 2 * max_run_events);
   }
@@ -153,6 +141,16 @@ void settle(std::span<CellPlan> sides, std::uint64_t seeds, Trials& trials) {
     const Duration usual = side.scenario.duration;
     set_length(side, length);
     side.spec.has_settled_pilot = pilots[i].has_settled() && pilots[i].length <= length;
+    if (side.scenario.expect &&
+        std::ranges::any_of(side.scenario.expect->bounds, depends_on_duration)) {
+      side.usual_duration = usual;
+      side.spec.notes.push_back(
+          {"bounds_judged_as_written",
+           formatted("the bounds on counts, max and outages are judged in a second run of each "
+                     "seed, which lasts the usual {}",
+                     to_text(usual)),
+           "expect"});
+    }
     if (side.scenario.duration != usual)
       side.note_setting("duration", to_text(side.scenario.duration));
     side.note_setting("workload.measure_from", to_text(*side.spec.warmup));

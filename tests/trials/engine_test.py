@@ -242,15 +242,27 @@ def test_a_further_bound_turns_no_miss_into_a_pass(folder):
     save(folder, workload={**QUEUE["workload"], "arrivals": {"poisson": "97/s"}})
     answer("sweep s.json --profile none --seeds 1..3 --require p99<1s --require max<1h", 3)
     save(folder, faults=[{"every": "30s", "for": "3s", "pause": 1}])
-    answer("sweep s.json --seeds 1..3 --require longest_outage<1s", 3)
+    for more in "", "--require p50<1s":
+        answer(f"sweep s.json --seeds 1..3 --require longest_outage<1s {more}", 2)
+
+
+@pytest.mark.needs("raft")
+@pytest.mark.parametrize("more", ["", "--require p50<1s"])
+def test_a_count_is_judged_on_the_usual_duration(folder, more):
+    """Ten seconds have the first election, and one after each of two pauses."""
+    save(folder, {"nodes": {"db": {"count": 3, "algorithm": "raft"}}, "workload": {},
+                  "faults": [{"every": "4s", "for": "500ms", "pause": "leader"}]})
+    answer(f"sweep s.json --seeds 1..3 --require elections<=3 {more}")
+    answer(f"sweep s.json --seeds 1..3 --require elections>=4 {more}", 3)
 
 
 def test_the_availability_of_a_curve_has_whole_cycles_of_the_faults(folder):
     save(folder, workload={**QUEUE["workload"], "latency_limit": "1s"},
          faults=[{"every": "30s", "for": "3s", "fail_requests": "web"}])
-    answer("curve s.json --load 50 --no-plot --no-bottleneck --out out")
+    answer("curve s.json --load 50 --no-plot --out out --metrics availability{from:1s}")
     point, = rows_of(folder / "out/curve.csv")
-    assert float(point["availability"]) == pytest.approx(0.9, abs=0.01)
+    for name in "availability", "availability{from:1s}":
+        assert float(point[name]) == pytest.approx(0.9, abs=0.01)
 
 
 def test_a_curve_measures_after_a_selected_start_and_refuses_an_end(folder):

@@ -255,8 +255,10 @@ std::vector<CurveLine> measure_with_preview(const Curves& curves, Study& study) 
 }
 
 // A run measures when it has warmed up, whenever that is.
-void require_open_selections(const Scenario& scenario) {
-  for (const Metric& each : scenario.asked_metrics) {
+void require_open_selections(const Scenario& scenario, const CurveOptions& plan) {
+  std::vector<Metric> asked = plan.shown;
+  for (const Requirement& each : plan.objectives) asked.push_back(each.metric);
+  for (const Metric& each : asked) {
     if (keeps_its_times(scenario) ||
         selection_of(each.selection(), scenario).span.to == Time::max())
       continue;
@@ -283,7 +285,7 @@ ExitCode execute_curve(const Arguments& arguments) {
   if (plan.requests > 0 && std::ranges::any_of(variants, keeps_its_times))
     throw UsageError{ErrorCode::conflict,
                      "--requests: a scenario with faults keeps its duration; change that instead"};
-  for (const Scenario& each : variants) require_open_selections(each);
+  for (const Scenario& each : variants) require_open_selections(each, plan);
   Study study(arguments, variants,
               {arguments.all("FILES"), "curve", replaced(curves.varied, ", ", "-"),
                /*is_saved=*/true});
