@@ -523,7 +523,7 @@ struct Scenario : ScenarioFormat, SweepState {
   std::any default_config(const NodeGroup& group) const;
   // The duration, or `until` if that comes first.
   Duration length() const { return until && *until < duration ? *until : duration; }
-  // Metrics cover the requests sent from this time on, unless they select another start.
+  // Metrics cover the requests sent from this time on; see Workload::measure_from.
   Time measured_from() const {
     return Time{} + (workload ? workload->measure_from.value_or(Duration{}) : Duration{});
   }

@@ -196,7 +196,10 @@ Item FileChange::record() const {
 }
 
 std::optional<FileChange> file_change(const Item& record) {
-  return is_file_record(record.type) ? change_in(record.type, parsed(record.body)) : std::nullopt;
+  if (!is_file_record(record.type)) return std::nullopt;
+  // A program can forge a record with `persist`, whose body may be any value.
+  const bool is_object = record.body.starts_with('{');
+  return change_in(record.type, is_object ? parsed_own(record.body, Bodies::parsed) : Value{});
 }
 
 std::string_view write_kind_of(const Item& record) {
