@@ -93,7 +93,7 @@ Painter painter_of(const Arguments& arguments) {
 }
 
 std::uint64_t whole_milliseconds(Duration duration) {
-  return static_cast<std::uint64_t>(duration.ns / 1'000'000 + (duration.ns % 1'000'000 > 0));
+  return static_cast<std::uint64_t>(duration.ns / 1'000'000);
 }
 
 }  // namespace ballast

@@ -105,7 +105,6 @@ ExitCode print_text(const std::string& text);
 ExitCode print_document(const Arguments& arguments, const std::string& text);
 Painter painter_of(const Arguments& arguments);
 
-// Rounds up, because a limit of 0 may turn a step off.
 std::uint64_t whole_milliseconds(Duration duration);
 
 }  // namespace ballast

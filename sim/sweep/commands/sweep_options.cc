@@ -144,7 +144,8 @@ ExitCode execute_sweep(const Arguments& arguments) {
   command.likely_seeds =
       arguments.has("--seeds") ? command.seeds.size() : std::max(default_seed_count, min_runs);
   if (const auto time = arguments.duration("--shrink", Duration{})) {
-    command.shrink_milliseconds = whole_milliseconds(*time);
+    // Only 0 turns shrinking off.
+    command.shrink_milliseconds = time->ns == 0 ? 0 : whole_milliseconds(std::max(*time, 1_ms));
   }
   const std::string corpus = arguments.text("--corpus");
   if (!corpus.empty()) command.corpus = corpus == "none" ? "" : corpus;
