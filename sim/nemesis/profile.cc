@@ -16,9 +16,9 @@ std::vector<std::string> all_episodes() {
   return names;
 }
 
-std::uint64_t Profile::work_for(WorkShare share, bool has_restarts) const {
+std::uint64_t Profile::work_for(WorkShare share) const {
   constexpr std::uint64_t whole = 720'720'000;
-  const std::uint64_t others = has_restarts ? whole - restart_share.of(whole) : whole;
+  const std::uint64_t others = whole - restart_share.of(whole);
   const std::uint64_t spread = others - dense_share.of(others) - episode_share.of(others);
   const std::uint64_t at_events = has(Family::event_driven) ? event_driven_share.of(spread) : 0;
   const std::array parts{whole - others, dense_share.of(others), episode_share.of(others),

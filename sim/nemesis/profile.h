@@ -134,7 +134,7 @@ struct Profile {
   std::string only_row;  // No key sets this. A measurement gives one row all the work.
 
   // Returns the share in parts of a number that all usual denominators divide.
-  std::uint64_t work_for(WorkShare share, bool has_restarts) const;
+  std::uint64_t work_for(WorkShare share) const;
   bool has(Family family) const { return std::ranges::find(families, family) != families.end(); }
   // Returns an error message, or an empty string if the shares fit together.
   std::string problem() const;

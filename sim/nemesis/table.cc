@@ -1,6 +1,6 @@
-// The rows that suit the scenario divide their share of the work by their weights. A seed must
-// choose its row before any other seed has run, so a row whose runs are expected to be short gets
-// more seeds.
+// The rows of a profile divide their share of the work by their weights. Those that do not suit the
+// scenario drop out, and all others keep their proportions. A seed must choose its row before any
+// other seed has run, so a row whose runs are expected to be short gets more seeds.
 #include "sim/nemesis/table.h"
 
 #include <algorithm>
@@ -28,12 +28,10 @@ std::uint64_t work_of(const NemesisRow& row, const Swept& swept) {
   if (!row.is_drawn_for(swept)) return 0;
   if (!swept.profile.only_row.empty()) return row.name == swept.profile.only_row;
   std::uint64_t weights = 0;
-  bool has_restarts = false;
   for (const NemesisRow& each : nemesis_table()) {
-    has_restarts |= each.share == WorkShare::restarts && each.is_drawn_for(swept);
-    if (each.share == row.share && each.is_drawn_for(swept)) weights += each.weight;
+    if (each.share == row.share && each.is_allowed_by(swept.profile)) weights += each.weight;
   }
-  return Ratio{row.weight, weights}.of(swept.profile.work_for(row.share, has_restarts));
+  return Ratio{row.weight, weights}.of(swept.profile.work_for(row.share));
 }
 
 // Returns the rows' shares of the seeds, in proportion to each other.

@@ -49,10 +49,9 @@ TEST_CASE("each key of the profile gets between half and twice its share of the 
     all_events += static_cast<double>(outcome.counters.events);
   }
   REQUIRE(events.size() == 4);  // These nodes keep no files.
-  for (const auto& each : events)
-    all_work += static_cast<double>(profile.work_for(each.first, false));
+  for (const auto& each : events) all_work += static_cast<double>(profile.work_for(each.first));
   for (const auto& [share, count] : events) {
-    const double wanted = static_cast<double>(profile.work_for(share, false)) / all_work;
+    const double wanted = static_cast<double>(profile.work_for(share)) / all_work;
     CHECK(count / all_events > wanted / 2);
     CHECK(count / all_events < wanted * 2);
   }
@@ -69,9 +68,15 @@ TEST_CASE("the rows that do not suit a scenario leave their work to the others" 
   const auto of_two_nodes = shares_of_seeds(raft_with(R"("count": 2)"), profile);
   CHECK_FALSE(of_two_nodes.contains("rotating_quorum"));
   CHECK(of_two_nodes.contains("failover"));
-  profile.restart_share = {1, 1};
-  CHECK(shares_of_seeds(raft_with(R"("count": 2)"), profile) == of_two_nodes);
   CHECK(shares_of_seeds(raft_with(R"("count": 1)"), profile).contains("each_write"));
+  profile.restart_share = {1, 1};
+  CHECK(shares_of_seeds(raft_with(R"("count": 2)"), profile)["random_times"] > 0.999);
+}
+
+TEST_CASE("a node without peers meets every family of faults, and not only crashes" *
+          needs({"raft"})) {
+  auto shares = shares_of_seeds(raft_with(R"("count": 1)"), *find_profile("default"));
+  CHECK(shares["random_times"] > shares["recovery"] / 2);
 }
 
 TEST_CASE("a share of 0 turns its rows off, and a share of 1 the others" * needs({"raft"})) {
