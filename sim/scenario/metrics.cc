@@ -45,9 +45,10 @@ const ServiceMetric* description_of(std::string_view figure, const Scenario& sce
 std::string problem_of_tags(const Metric& metric, const Scenario& scenario) {
   if (!metric.name.ends_with('}')) return "the closing brace is missing";
   const ServiceMetric* description = description_of(metric.figure(), scenario);
-  const MetricTags tags = metric.is_pooled()       ? MetricTags::all
-                          : description != nullptr ? description->tags
-                                                   : MetricTags::none;
+  const MetricTags tags = metric.is_share_of_failures() ? MetricTags::all_but_outcome
+                          : metric.is_pooled()          ? MetricTags::all
+                          : description != nullptr      ? description->tags
+                                                        : MetricTags::none;
   if (tags == MetricTags::none)
     return formatted("{} is no metric of single requests, and takes no tags", metric.figure());
   if (std::string problem = problem_of_selection(metric.selection(), scenario); !problem.empty())
@@ -169,6 +170,9 @@ NamedMetric find_metric(std::string_view name, const Scenario& scenario) {
   metric.name = name;
   const std::string problem = name == figure ? "" : problem_of_tags(metric, scenario);
   if (!problem.empty()) return {.problem = formatted("in {}, {}", in_quotes(name), problem)};
+  // A higher rate is better only if it counts the successes.
+  if (metric.unit == MetricUnit::number)
+    metric.higher_is_better &= selection_of(metric.selection(), scenario).has_outcome({});
   return {metric};
 }
 

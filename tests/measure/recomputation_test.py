@@ -108,6 +108,7 @@ def request_metrics(requests, endings, tags, workload, start, end):
     metrics = latency_metrics(chosen) if chosen else {"failed": None, "p50_ns": None}
     metrics["throughput"] = pytest.approx(arrived / seconds, abs=1e-3) if seconds > 0 else None
     if "outcome" in tags:
+        del metrics["failed"]
         return metrics
     own = [dataclasses.replace(each, start=max(each.start, first)) for each in requests
            if is_selected(each, tags) or waits_at_start(each, tags, workload)]
@@ -138,11 +139,13 @@ def availability(requests, endings, tags, workload, trace, end):
     crashes = crashes_in(trace)
     good = counted = 0
     for request, ending in zip(requests, endings):
-        if not is_selected(ending, tags) and not waits_at_start(ending, tags, workload):
+        if not has_tags(ending, tags):
             continue
-        is_closed = "closed" in workload["arrivals"]
-        early = max(0, span_of(tags)[0] - request.start)
-        weight = max(0, time_covered(request, requests, crashes, end) - early) if is_closed else 1
+        first, last = span_of(tags)
+        weight = first <= request.start < last
+        if "closed" in workload["arrivals"]:
+            until = request.start + time_covered(request, requests, crashes, end)
+            weight = max(0, min(until, last) - max(request.start, first))
         counted += weight * (ending.outcome != "abandoned")
         good += weight * (ending.outcome == "ok" and ending.duration <= limit)
     return pytest.approx(good / counted, abs=1e-6) if counted else None

@@ -44,7 +44,8 @@ def test_a_bound_on_an_empty_selection_is_undecided():
 
 @pytest.mark.parametrize("name", ["p99{}", "p99{op:read}", "p99{operation:raed}", "p99{from:soon}",
                                   "p99{from:2s,to:1s}", "elections{from:1s}", "p99{client:c9}",
-                                  "longest_outage{outcome:ok}", "p99{from:1s"])
+                                  "longest_outage{outcome:ok}", "failed{outcome:timeout}",
+                                  "p99{from:1s"])
 def test_a_wrong_selection_is_refused(name):
     ask(RAFT, "--metrics", name, code=64)
     ask(RAFT | {"expect": {name: "<1"}}, code=65)
@@ -90,3 +91,17 @@ def test_the_command_that_repeats_a_run_of_a_sweep_has_its_final_reads():
     told = ask(RAFT | {"expect": {"p50": "<1ms"}}, "--seeds", "1", "--profile", "none",
                "--metrics", "lost_writes", verb="sweep", code=3)
     assert "--metrics lost_writes" in told["values"][0]["arguments"]
+
+
+@pytest.mark.parametrize("outcome", ["ok", "failed", "queue_full"])
+def test_only_the_rate_of_successes_is_better_when_it_is_higher(outcome):
+    told = ask(SHEDDING, "--vary", "concurrency=2,4", "--seeds", "1..8", "--metrics",
+               f"throughput{{outcome:{outcome}}}", verb="compare")
+    assert told["winner"] == "4"
+
+
+def test_an_empty_selection_has_no_error_in_a_fit():
+    pathlib.Path("s.json").write_text(json.dumps(SHEDDING))
+    pathlib.Path("m.csv").write_text("load,p50,p50{operation:read}\n50/s,20ms,20ms\n")
+    told = json.loads(ballast("fit", "s.json", "m.csv", "--json", code=2).stdout)
+    assert [each["error"] is None for each in told["points"]] == [False, True]

@@ -112,12 +112,12 @@ struct FitError {
   const MeasuredPoint& point;
   const Metric& metric;
   std::uint64_t measured;
-  std::uint64_t simulated;
+  std::optional<std::uint64_t> simulated;
 
-  bool has_failed() const { return is_failed_latency(metric.unit, simulated); }
-  // REQUIRES !has_failed().
+  bool has_size() const { return simulated && !is_failed_latency(metric.unit, *simulated); }
+  // REQUIRES has_size().
   std::int64_t permille() const {
-    return static_cast<std::int64_t>((WideSigned{simulated} - measured) * 1000 / measured);
+    return static_cast<std::int64_t>((WideSigned{*simulated} - measured) * 1000 / measured);
   }
 };
 
@@ -186,7 +186,7 @@ class Fit {
     for (const FitError& each : errors_) {
       const auto& [point, metric, measured, simulated] = each;
       ResultCell error;
-      if (!each.has_failed())
+      if (each.has_size())
         error = number_cell(
             fixed_point(each.permille(), 3),
             formatted("{}{} %", each.permille() > 0 ? "+" : "", fixed_point(each.permille(), 1)));
@@ -276,8 +276,8 @@ class Fit {
     return all;
   }
 
-  // The FitModel. For a latency that has failed, it needs a number that leads it away from
-  // failures.
+  // The FitModel. For a latency that has failed or a value that is missing, it needs a number that
+  // leads it away from there.
   std::vector<std::vector<double>> fitted_values(const std::vector<FitParameters>& sets) {
     constexpr double penalty = 100;
     std::vector<std::vector<double>> values(sets.size());
@@ -301,12 +301,12 @@ class Fit {
         code_ = worse(code_, ExitCode::inconclusive);
       };
       const std::optional<double> mean = simulated.mean(k);
-      auto value = static_cast<std::uint64_t>(mean.value_or(0));
+      auto value = mean.transform([](double each) { return static_cast<std::uint64_t>(each); });
       if (simulated.has_failed(k)) {
         value = failed_latency;
         doubt("latency_failed", "lands on a failed request in the simulation");
       } else if (!mean && counts_of(simulated.runs.front()).ok > 0) {
-        doubt("metric_without_value", "has no value in the simulation, and counts as 0");
+        doubt("metric_without_value", "has no value in the simulation");
       }
       errors_.push_back({point, point.metrics[k], point.values[k], value});
     }
@@ -345,7 +345,7 @@ class Fit {
   std::vector<std::int64_t> error_sizes(bool predicted) const {
     std::vector<std::int64_t> sizes;
     for (const FitError& each : errors_) {
-      if (each.point.is_predicted != predicted || each.has_failed()) continue;
+      if (each.point.is_predicted != predicted || !each.has_size()) continue;
       const std::int64_t size = std::max(each.permille(), -each.permille());
       sizes.insert(std::upper_bound(sizes.begin(), sizes.end(), size), size);
     }

@@ -9,11 +9,10 @@
 namespace ballast {
 namespace {
 
-// REQUIRES the end of a request.
-bool counts_in(const RequestSelection& selection, const HistoryLine& line, bool is_closed_loop) {
+// Tests all but the time. REQUIRES the end of a request.
+bool counts_in(const RequestSelection& selection, const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   return !line.is_abandoned && selection.has_tags(op.operation, op.client) &&
-         (selection.has_time(op.invoked) || (is_closed_loop && selection.is_open_at_start(op))) &&
          selection.has_outcome(line.failure, op.is_degraded);
 }
 
@@ -21,7 +20,8 @@ bool counts_in(const RequestSelection& selection, const HistoryLine& line, bool 
 // So a client that is refused within a millisecond, and then pauses for 100 ms, is down for all of
 // that time. The last request of a session reaches to the end of the workload, or until its client
 // crashes. Nothing is observed while a client is frozen or the workload pauses for its final reads,
-// so that time does not count. Nor do the reads that a client sends beside its sessions.
+// so that time does not count. Nor do the time outside the selected span, and the reads that a
+// client sends beside its sessions.
 class SessionTimelines {
  public:
   SessionTimelines(const RunView& run, const RequestSelection& selection)
@@ -48,9 +48,8 @@ class SessionTimelines {
     if (line.invocation) {
       if (last) tally.add(last->is_good, observed_part({last->invoked, op.invoked}, op.client));
       last.reset();
-    } else if (counts_in(selection_, line, /*is_closed_loop=*/true)) {
-      last = {std::max(op.invoked, selection_.span.from),
-              tally.is_good(op.succeeded(), op.returned - op.invoked)};
+    } else if (counts_in(selection_, line)) {
+      last = {op.invoked, tally.is_good(op.succeeded(), op.returned - op.invoked)};
     }
   }
 
@@ -61,7 +60,7 @@ class SessionTimelines {
 
  private:
   struct EndedRequest {
-    Time invoked;  // This is not before the selected span.
+    Time invoked;
     bool is_good = false;
   };
   struct ClosedClient {
@@ -83,7 +82,9 @@ class SessionTimelines {
 
   std::span<const FaultPeriod> faults() const { return run_.observer.checks().faults().periods(); }
 
-  Duration observed_part(const Period& period, NodeId client) const {
+  Duration observed_part(const Period& whole, NodeId client) const {
+    const Period period{std::max(whole.from, selection_.span.from),
+                        std::min(whole.to, selection_.span.to)};
     for (; faults_seen_ < faults().size(); ++faults_seen_) {
       const FaultPeriod& fault = faults()[faults_seen_];
       if (fault.target == FaultTarget::pause && fault.node.value >= first_client_)
@@ -134,7 +135,7 @@ class Availability final : public ListeningMetric {
     const ClientOperation& op = *line.operation;
     if (timelines_) {
       timelines_->record(line, ended_);
-    } else if (!line.invocation && counts_in(selection_, line, /*is_closed_loop=*/false)) {
+    } else if (!line.invocation && counts_in(selection_, line) && selection_.has_time(op.invoked)) {
       ended_.add(ended_.is_good(op.succeeded(), op.returned - op.invoked), {});
     }
   }

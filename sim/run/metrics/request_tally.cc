@@ -49,7 +49,7 @@ void RequestTally::enter_span(Time now) {
 }
 
 Duration RequestTally::time_until_end(const ClientOperation& op) const {
-  return std::max(end_->at - std::max(op.invoked, selection_.span.from), Duration{});
+  return std::max(selection_.span.overlap({op.invoked, end_->at}), Duration{});
 }
 
 void RequestTally::follow_outage(const HistoryLine& line) {
