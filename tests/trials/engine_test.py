@@ -205,6 +205,15 @@ def test_the_time_limit_of_a_sweep_covers_the_choice_of_the_duration(folder):
     assert not told["complete"] and not (folder / "out/runs.csv").exists()
 
 
+def test_under_a_time_limit_more_seeds_make_no_run_shorter(folder):
+    save(folder)
+    lengths = set()
+    for seeds in "", "--seeds 1..1000000":  # The script of --emit names its seeds.
+        answer(f"sweep s.json --profile none {seeds} --for 1s --out out")
+        lengths.add(rows_of(folder / "out/runs.csv")[0]["sim_ns"])
+    assert len(lengths) == 1
+
+
 @pytest.mark.parametrize("study", STUDIES)
 def test_an_incomplete_answer_draws_no_conclusion(folder, study):
     save(folder)

@@ -26,7 +26,7 @@ struct SweepCommand {
   std::string consent_flags;
   std::vector<GridAxis> grid;
   SeedList seeds;
-  std::uint64_t likely_seeds = 0;  // So many are meant to run. --for has far more by default.
+  std::uint64_t likely_seeds = 0;  // So many are meant to run. With --for, `seeds` is only a limit.
   std::uint32_t jobs = 0;          // 0 means the default; see jobs_or_default().
   // --for limits the wall-clock time of the runs.
   std::optional<Duration> time_limit;

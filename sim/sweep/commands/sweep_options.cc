@@ -141,8 +141,9 @@ ExitCode execute_sweep(const Arguments& arguments) {
   const std::uint64_t default_runs = std::max<std::uint64_t>(
       command.time_limit ? default_seed_count_with_time_limit : default_seed_count, min_runs);
   command.seeds = seeds_of(arguments, "1.." + std::to_string(default_runs));
-  command.likely_seeds =
-      arguments.has("--seeds") ? command.seeds.size() : std::max(default_seed_count, min_runs);
+  command.likely_seeds = command.seeds.size();
+  if (command.time_limit)
+    command.likely_seeds = std::min(command.likely_seeds, std::max(default_seed_count, min_runs));
   if (const auto time = arguments.duration("--shrink", Duration{})) {
     // Only 0 turns shrinking off.
     command.shrink_milliseconds = time->ns == 0 ? 0 : whole_milliseconds(std::max(*time, 1_ms));
