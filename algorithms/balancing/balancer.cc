@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/protocol/handshake.h"
 
 namespace ballast {
 
@@ -112,9 +113,11 @@ void Balancer::answer_front_balancer(NodeId from, const Message& message, Step<B
     report.in_flight = in_flight_;
     step.send(from, report);
   } else if (const auto* cancel = std::get_if<Cancel>(&message)) {
-    std::erase_if(unaccepted_, [&](const Arrival& each) {
+    const auto is_cancelled = [&](const Arrival& each) {
       return each.request.id == cancel->request && each.path == ReturnPath{from, cancel->ticket};
-    });
+    };
+    std::erase_if(unaccepted_, is_cancelled);
+    std::erase_if(turned_away_, [&](const auto& each) { return is_cancelled(each.second); });
     for (std::size_t i = 0; i < pending_.size(); ++i) {
       PendingRequest& pending = pending_[i];
       if (pending.ended || pending.path != ReturnPath{from, cancel->ticket}) continue;
@@ -166,6 +169,9 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
     case Timer::skip:
       health_.update_skipped(endpoint, step);
       break;
+    case Timer::syn:
+      repeat_syn(step);
+      break;
   }
   finish_step(step);
 }
@@ -175,8 +181,22 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
 void Balancer::on_request(const Request& request, Step<Balancer>& step) {
   now_ = step.monotonic();
   if (request.command.operation == Operation::administer && execute_command(request, step)) return;
-  const Arrival arrival{request, step.return_path(), now_};
-  may_accept() && unaccepted_.empty() ? accept(arrival, step) : unaccepted_.push_back(arrival);
+  arrive({request, step.return_path(), now_}, step);
+}
+
+void Balancer::arrive(const Arrival& arrival, Step<Balancer>& step) {
+  if (may_accept() && unaccepted_.empty()) return accept(arrival, step);
+  if (!config_.backlog || unaccepted_.size() <= *config_.backlog)
+    return unaccepted_.push_back(arrival);
+  turned_away_.emplace(++turned_away_count_, arrival);
+  step.set_timer({Timer::syn, turned_away_count_}, syn_timeout(arrival.repeated_syns));
+}
+
+void Balancer::repeat_syn(Step<Balancer>& step) {
+  const auto entry = turned_away_.extract(step.timer_key());
+  if (!entry || now_ - entry.mapped().at >= max_connect_time) return;
+  ++entry.mapped().repeated_syns;
+  arrive(entry.mapped(), step);
 }
 
 void Balancer::accept(const Arrival& arrival, Step<Balancer>& step) {

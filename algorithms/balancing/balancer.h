@@ -89,8 +89,9 @@ inline constexpr std::array<GoalInfo, 7> balancer_goals{{
 //   poll                         The inference servers are asked for their metrics.
 //   check    endpoint + 1        The endpoint's next probe is due, or its current one is late.
 //   skip     endpoint + 1        The endpoint's fail_timeout is over.
+//   syn      see turned_away_    The client of a request beyond the backlog tries again.
 BALLAST_ENUM(BalancerTimer, probe, timeout, per_try, retry, hedge, sweep, scale, started, poll,
-             check, skip);
+             check, skip, syn);
 
 // One endpoint as it appears in BalancerState.
 struct EndpointView {
@@ -163,13 +164,16 @@ class Balancer : public WithMutants<Balancer> {
   void on_connection_error(const ConnectionError& error, Step<Balancer>& step);
 
   State state() const;
-  std::uint64_t queue_length() const { return queued_requests_ + unaccepted_.size(); }
+  std::uint64_t queue_length() const {
+    return queued_requests_ + unaccepted_.size() + turned_away_.size();
+  }
   std::vector<NodeMetric> metrics(std::span<const NodeId> members) const;
 
   struct Arrival {
     Request request;
     ReturnPath path;
     Time at;
+    std::uint32_t repeated_syns = 0;
   };
 
  protected:
@@ -344,6 +348,8 @@ class Balancer : public WithMutants<Balancer> {
     return member.up ? candidates_[member.candidate_index].active : member.load_while_down;
   }
   bool may_accept() const { return config_.max_accepted == 0 || in_flight_ < config_.max_accepted; }
+  void arrive(const Arrival& arrival, Step<Balancer>& step);
+  void repeat_syn(Step<Balancer>& step);
   void accept(const Arrival& arrival, Step<Balancer>& step);
   // Sends the next attempt to the endpoint that the policy picks, or queues or rejects the request.
   void route(PendingRequest& pending, Step<Balancer>& step);
@@ -431,6 +437,9 @@ class Balancer : public WithMutants<Balancer> {
   bool is_queue_stalled_ = false;  // See the option takeover_stalls_queue.
   std::uint64_t outstanding_attempts_ = 0;
   std::deque<Arrival> unaccepted_;  // These wait because of max_accepted.
+  // These have found the backlog full. The key is that of their timer.
+  std::map<std::uint64_t, Arrival> turned_away_;
+  std::uint64_t turned_away_count_ = 0;
   LongLivedConnections long_lived_connections_;
   // Idle connections have no entry here.
   HashMap<ConnectionId, ConnectionUsers> connection_users_;

@@ -104,6 +104,7 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
   std::uint32_t total_connections = 0;
   std::optional<std::uint32_t> max_pending;
   std::uint32_t max_accepted = 0;
+  std::optional<std::uint32_t> backlog;
   // Remembers the value of `like` after read() has cleared it.
   std::optional<Product> product;
 
@@ -430,6 +431,11 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
             "no limit. Further requests wait to be accepted, and no timeout runs for them.")
           .under("Connections")
           .limits_capacity(),
+      field("backlog", &BalancerConfig::backlog,
+            "With max_accepted, the backlog of the listening socket; null: no limit. Linux lets "
+            "one more than so many requests wait to be accepted. The clients of further ones "
+            "repeat their SYN, at first each second.")
+          .under("Connections"),
       field("max_pending", &BalancerConfig::max_pending,
             "The most requests that wait in the balancer; more are rejected (Envoy's "
             "max_pending_requests).")

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/protocol/handshake.h"
 
 namespace ballast {
 namespace {
@@ -13,9 +14,6 @@ using Kind = Tcp::Packet::Kind;
 // Linux's defaults, from tcp(7) and ip-sysctl.rst.
 constexpr Duration min_timeout{208'000'000};      // TCP_RTO_MIN, and two ticks of its timer
 constexpr Duration max_timeout{120'000'000'000};  // TCP_RTO_MAX
-constexpr Duration syn_timeout{1'000'000'000};
-constexpr std::uint32_t syn_linear_timeouts = 4;       // since Linux 6.5
-constexpr Duration max_connect_time{131'000'000'000};  // follows from tcp_syn_retries
 constexpr std::uint32_t orphan_retries = 8;
 
 Duration doubled(Duration timeout, std::uint32_t times) {
@@ -235,10 +233,9 @@ void Tcp::Flow::stop_timer() {
 // Leaves a timer that is set already as it is.
 void Tcp::set_timer(Host& host, Connection& connection, Flow& flow, Time from) {
   if (flow.due != Time::max() || flow.state == State::gone) return;
-  const Duration wait =
-      flow.state == State::connecting
-          ? doubled(syn_timeout, flow.timeouts - std::min(flow.timeouts, syn_linear_timeouts))
-          : doubled(min_timeout + connection.round_trip, flow.timeouts);
+  const Duration wait = flow.state == State::connecting
+                            ? syn_timeout(flow.timeouts)
+                            : doubled(min_timeout + connection.round_trip, flow.timeouts);
   flow.due = std::max(std::min(saturating_add(from, wait), flow.gives_up), host.now());
   host.schedule(flow.due, {Kind::timer, flow.path});
 }

@@ -126,7 +126,7 @@ class Import(Case):
             "retry_on": ["connect", "status"], "probe_interval": "500ms", "probe_failures": 2,
             "addresses": ["10.0.0.1:80", "10.0.0.2:80", "10.0.0.3:80", "10.0.0.9:80"],
             "weights": [3, 1, 1, 1], "max_connections": [4, 0, 0, 0], "backups": 1,
-            "disabled": [4], "max_accepted": 500})
+            "disabled": [4], "max_accepted": 500, "backlog": 500})
         self.assertEqual(self.lines("ignored"), [19])
         self.assertEqual(self.lines("approximated"), [])
         config = self.imported(HAPROXY, "--backend", "web shop", "--env", "PATIENCE",

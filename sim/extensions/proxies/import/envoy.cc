@@ -186,8 +186,8 @@ void complete_limits(Draft& draft) {
   };
   limit("max_pending");
   const std::uint64_t connections = limit("total_connections");
-  if (connections <= limit("max_in_flight"))
-    draft.set("max_in_flight", "0");  // it omits those that wait
+  // Envoy's max_requests leaves out the requests that wait, so fewer connections never reach it.
+  if (connections <= limit("max_in_flight")) draft.set("max_in_flight", "0");
 }
 
 // Takes the value of a key, or else its default.

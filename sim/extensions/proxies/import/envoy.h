@@ -35,8 +35,9 @@ std::optional<Duration> time_of(const Directive& line, Draft& draft);
 
 struct Resources {
   struct Route {
-    const Value* action;  // of a route, or a TCP proxy
-    const Value* host;    // the virtual host, or the action again
+    // These are a route's action and its virtual host. For a TCP proxy, both are that proxy.
+    const Value* action;
+    const Value* host;
   };
   std::map<std::string, const Value*> clusters;
   std::map<std::string, const Value*> assignments;

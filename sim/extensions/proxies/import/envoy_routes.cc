@@ -159,7 +159,8 @@ void read_route(const Resources::Route& route, Draft& draft) {
   }
   draft.take_conditions(directive_of(retry_on, "retry_policy.retry_on"), conditions);
   draft.set("retries", "1");
-  draft.set("retry_budget.share.min_concurrency", "3");  // the default of max_retries
+  // Without a circuit breaker that says otherwise, Envoy allows three retries at once.
+  draft.set("retry_budget.share.min_concurrency", "3");
   for (const Value& each : at(policy, "retry_host_predicate").children) {
     if (!at(each, "name").text.ends_with("previous_hosts")) continue;
     const Value& list = read_key(policy, "retry_host_predicate", draft);

@@ -221,7 +221,8 @@ class Backend {
       return draft_.ignore(line, "maxconn", "the model limits no long-lived connections");
     if (is_tcp) return draft_.note(line, Fate::harmless, "the scenario has no more clients");
     draft_.take(line, "max_accepted", std::to_string(limit));
-    draft_.note(line, Fate::taken, "further requests wait as if the backlog had no limit");
+    constexpr std::uint64_t somaxconn = 4096;  // Linux cuts a longer backlog to this.
+    draft_.take(line, "backlog", std::to_string(std::min(limit, somaxconn)));
   }
 
   // Whether a 503 without a body meets this term of `http-check expect`.

@@ -68,6 +68,8 @@ RULES = [
             "balance uri; option redispatch", "kill", victims=(1, 2, 3)),
     case_of("haproxy: stuck requests fill the frontend",
             f"{CHECK}; maxconn 10; retries 5; timeout connect 4s", "lose"),
+    case_of("haproxy: clients beyond the backlog miss an outage",
+            f"{CHECK}; maxconn 10; retries 5; timeout connect 4s", "lose", victims=(1, 2, 3, 4)),
     case_of("haproxy: a check without timeout connect", "", "lose", weights=(1, 1),
             text="global\nnbthread 1\nlisten pool\nmode http\nbind @0\ntimeout check 5s\n"
                  "default-server check inter 500ms\nserver s1 @1\nserver s2 @2\n"),

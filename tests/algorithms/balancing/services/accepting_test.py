@@ -13,3 +13,12 @@ def test_ten_requests_pass_two_at_a_time_and_no_timeout_runs_for_those_that_wait
         1, 1, 2, 2, 3, 3, 4, 4, 5, 5]
     picks = [each["fields"]["endpoint"] for each in run.records("stated", "routed")]
     assert sorted(picks) == [2, 2, 3, 3, 4, 4, 5, 5, 6, 6]
+
+
+def test_clients_beyond_the_backlog_come_again_each_second():
+    run = Run({"lb": balancer("web", max_accepted=1, backlog=1), "web": endpoint("100ms")},
+              duration="5s", workload={
+                  "clients": 7, "retry_after": None,
+                  "script": [{"at": "1s", "client": n + 1, "work": {}} for n in range(7)]})
+    assert [each["time"] // (100 * MS) for each in run.records("stated", "returned")] == [
+        11, 12, 13, 21, 22, 23, 31]
