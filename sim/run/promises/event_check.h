@@ -31,6 +31,11 @@ struct EventOrigin {
 class EventRunCheck : public RunCheck, public RunListener {
  public:
   using RunCheck::RunCheck;
+
+  std::uint64_t bytes_held() const override {
+    constexpr std::uint64_t bytes_per_key = 400;  // This includes the check's own entry.
+    return (other_readings_.size() + stated_values_.size()) * bytes_per_key;
+  }
   Watch watches() const override { return Watch::all_phases; }
   FactSet wanted_facts() const override {
     return facts_where([](const FactKind&) { return true; });
