@@ -6,12 +6,14 @@
 #include "sim/extensions/programs/answer.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/conversation.h"
+#include "sim/extensions/programs/event_members.h"
 #include "sim/extensions/programs/host/file_change.h"
 #include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/host/socket_bridge.h"
 #include "sim/extensions/programs/journal.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/sdk/messages.h"
+#include "sim/extensions/programs/servers/membership.h"
 #include "sim/extensions/programs/servers/site.h"
 #include "sim/extensions/programs/servers/start_order.h"
 #include "sim/extensions/programs/templates/command_runner.h"
@@ -19,47 +21,6 @@
 
 namespace ballast::external {
 namespace {
-
-void write_item(JsonWriter& w, const Item& item) {
-  w.member("type", item.type).key("body").raw(item.body);
-}
-
-void write_records(JsonWriter& w, std::ranges::range auto&& records) {
-  w.begin_array();
-  for (const Item& record : records) {
-    write_item(w.begin_object(), record);
-    w.end_object();
-  }
-  w.end_array();
-}
-
-void write_request_id(JsonWriter& w, const RequestId& id) {
-  w.key("request")
-      .begin_array()
-      .value(id.client.value)
-      .value(id.session)
-      .value(id.sequence)
-      .end_array();
-}
-
-void write_request(JsonWriter& w, const Request& request) {
-  const Command& command = request.command;
-  write_request_id(w, request.id);
-  w.member("operation", name_of(command.operation)).member("key", command.key);
-  w.member("value", command.value).member("expected", command.expected);
-  w.member("digest", std::string("#").append(to_hex(digest(request))));
-  if (command.operation == Operation::work) w.member("work", command.work);
-  if (command.operation == Operation::administer) {
-    constexpr auto commands = enumerators(Administration{});
-    w.member("command", commands[command.key % commands.size()]);  // the key may be corrupted
-  }
-}
-
-void write_reply(JsonWriter& w, const Answer& answer) {
-  write_request_id(w, answer.request);
-  w.member("outcome", name_of(answer.response.outcome)).member("value", answer.response.value);
-  w.member("leader", answer.response.leader.value);
-}
 
 class ProgramNode final : public Process, public ProgramView {
  public:
@@ -600,41 +561,21 @@ class ProgramNode final : public Process, public ProgramView {
     return true;
   }
 
-  // Counts the commands so far that may have removed this node.
-  static std::ptrdiff_t removals_of(const StepContext& context) {
-    return std::ranges::count_if(context.pools->commands, [&](const OperatorCommand& each) {
-      return each.what() == Administration::remove && !each.was_refused() &&
-             each.request.command.value == context.self.value;
-    });
-  }
+  bool runs_join() const { return version_ == join_version; }
 
   void begin_as_member_or_spare(const StepContext& context) {
-    removals_at_boot_ = removals_of(context);
-    if (std::exchange(has_booted_, true) ||
-        !server()->is_spare(settings_.site->index_of(context.self)))
-      return;
-    is_spare_ = true;
-    if (!server()->join.empty()) version_ = join_version;
-  }
-
-  // Whether the node runs `join`, or is a spare, and has not yet been ready.
-  bool is_joining() const {
-    return is_spare_ || (version_ == join_version && removals_before_joining_ < removals_at_boot_);
-  }
-
-  void note_joining() {
-    if (!is_joining() || !is_ready()) return;
-    is_spare_ = false;
-    removals_before_joining_ = removals_at_boot_;
+    const bool is_listed = server()->is_spare(settings_.site->index_of(context.self));
+    if (membership_.note_start(context, is_listed) && !server()->join.empty())
+      version_ = join_version;
   }
 
   // A server that is no member may end. While it is joining, any error may say so. After the
   // operator has asked for its removal only exit code 0 does, as with etcd, because the removal may
   // also have led to a bug. Returns whether the end is of that kind, and if so notes it.
   bool accept_end_of_outsider(const Value& answer, const StepContext& context) {
-    const bool has_left =
-        answer.find("succeeded") != nullptr && removals_of(context) > removals_before_joining_;
-    if (!has_left && (!is_joining() || answer.find("segfault") != nullptr)) return false;
+    const bool has_left = answer.find("succeeded") && membership_.may_be_removed(context);
+    const bool is_turned_away = !answer.find("segfault") && membership_.is_joining(runs_join());
+    if (!has_left && !is_turned_away) return false;
     if (!server()->join.empty()) version_ = join_version;
     if (!std::exchange(has_ended_outside_, true)) {
       report_.warnings.insert(
@@ -649,7 +590,7 @@ class ProgramNode final : public Process, public ProgramView {
   Duration time_until_restart() const {
     if (is_done_) return 1_us;  // It then stays idle.
     constexpr Duration for_good = 86'400_s;
-    const bool stays_out = server()->join.empty() && !is_spare_ && has_ended_outside_;
+    const bool stays_out = server()->join.empty() && !membership_.is_spare() && has_ended_outside_;
     return server()->restart.value_or(stays_out ? for_good : server()->max_timeout);
   }
 
@@ -713,7 +654,10 @@ class ProgramNode final : public Process, public ProgramView {
                          answer.find("succeeded") != nullptr;
     if (server() != nullptr && settings_.has_order_of_starts && (is_done || is_ready()))
       ReadyNodes(*context.pools).add(context.self);
-    if (ended == nullptr) return note_joining();
+    if (ended == nullptr) {
+      if (membership_.is_joining(runs_join()) && is_ready()) membership_.note_joining();
+      return;
+    }
     const std::string& words = get(answer, "last_words").text;
     const FailureName failure =
         FailureName::of_server_end({words, answer.find("distinct_words") != nullptr});
@@ -769,12 +713,8 @@ class ProgramNode final : public Process, public ProgramView {
   std::uint64_t damage_count_ = 0;          // This includes the pending damage.
   std::optional<Time> failed_sync_;         // This is the latest one of this incarnation.
   bool has_given_up_ = false;
-  // These serve accept_end_of_outsider().
-  bool has_booted_ = false;
-  bool is_spare_ = false;
-  bool has_ended_outside_ = false;
-  std::ptrdiff_t removals_at_boot_ = 0;
-  std::ptrdiff_t removals_before_joining_ = 0;
+  Membership membership_;
+  bool has_ended_outside_ = false;  // See accept_end_of_outsider().
   bool is_idle_ = false;
   bool is_done_ = false;  // See ServerSpec::runs_once.
   bool is_stopping_ = false;
