@@ -8,6 +8,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/extensions/programs/compose/rules.h"
+#include "sim/extensions/programs/host/control.h"
 #include "sim/extensions/programs/images/image.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/regex.h"
@@ -198,7 +199,7 @@ class ScenarioWriter {
       } else if (mount.kind == Mount::Kind::bind || mount.begins_empty) {
         files[fs::path(mount.target) / ""] = {};
       }
-      volumes.push_back(mount.target);
+      volumes.push_back(mount.target + (mount.is_read_only ? BALLAST_READ_ONLY_MARK : ""));
     }
     if (!volumes.empty()) write_json(w_.key("volumes"), volumes);
     if (service.name == tested_service_) files.merge(files_of_test(service));

@@ -31,6 +31,8 @@ enum { segments_descriptor = 105 };
 #define BALLAST_EVENTS_FILE "/ballast-template/events.jsonl"
 // This file has the words of `ready.command`, each with a zero byte at its end.
 #define BALLAST_PROBE_FILE "/ballast-template/probe"
+// This follows the path of a read-only volume, as in Docker.
+#define BALLAST_READ_ONLY_MARK ":ro"
 // This entry of the auxiliary vector is 1 if a server's standard output is a pipe; see shim.c.
 enum { auxiliary_output_is_piped = 0x42414c00 };
 // The runner asks the host for what Linux lacks with these options of prctl().

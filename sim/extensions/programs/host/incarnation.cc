@@ -80,14 +80,18 @@ void move_to_places(std::vector<InstalledFile>& files, const Launch& launch, con
   }
 }
 
-// Adds the volumes that the image declares, and gives each volume its place and its folder.
+// Adds the volumes that the image declares, and gives each volume its place and its folder. Of two
+// at one place, the later counts.
 MachineSetup with_volumes(MachineSetup setup, const Launch& launch) {
   const Image* image = Image::of(launch);
   if (image != nullptr) {
     for (const Value& each : get(image->defaults(), "Volumes").children)
-      setup.volumes.push_back(guest_path(each.key));
+      setup.volumes.insert(setup.volumes.begin(), guest_path(each.key));
   }
   for (std::string& volume : setup.volumes) {
+    const std::string_view mark =
+        volume.ends_with(BALLAST_READ_ONLY_MARK) ? BALLAST_READ_ONLY_MARK : "";
+    volume.resize(volume.size() - mark.size());
     const bool is_file =
         !volume.ends_with('/') && std::ranges::contains(setup.files, volume, &InstalledFile::path);
     if (image != nullptr) volume = resolved_in(image->tree(), place_on_node(launch, volume));
@@ -97,6 +101,7 @@ MachineSetup with_volumes(MachineSetup setup, const Launch& launch) {
         (file != nullptr && S_ISDIR(file->mode) == is_file))
       throw ProgramError{cannot_start, ": no volume can lie at " + excerpt(volume + '/')};
     if (!is_file) setup.files.insert(setup.files.begin(), {volume + '/', ""});
+    volume += mark;
   }
   return setup;
 }

@@ -269,7 +269,8 @@ struct ServerSpec {
           "volumes", &ServerSpec::volumes,
           "For a server: folders that are file systems of their own, beside those that its image "
           "declares. Each begins with what the image has there. A file of the scenario may be one "
-          "too; it then cannot be renamed, removed or replaced."),
+          "too; it then cannot be renamed, removed or replaced. A path that ends in :ro is "
+          "read-only."),
       field("hosts", &ServerSpec::hosts,
             "For a server: further names and addresses, each with the node or the group that has "
             "it: {\"db1\": \"n1\", \"127.0.0.1:8001\": \"n2\"}. All nodes know them."),

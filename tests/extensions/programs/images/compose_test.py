@@ -71,11 +71,11 @@ def test_each_mount_is_a_volume_and_none_hides_one_of_the_image():
     os.mkdir("src")
     pathlib.Path("conf").touch()
     write({"a": {"image": "app:1",
-                 "volumes": ["./src:/app", "/kept", "v:/bare:nocopy", "./conf:/conf"]}})
+                 "volumes": ["./src:/app", "/kept", "v:/bare:nocopy", "./conf:/conf:ro"]}})
     assert [error["suggestion"] for error in imported(code=2)["errors"]] == ["/app/data"]
     group = imported("--accept", "/app/data")["nodes"]["a"]
     assert (group["volumes"], group["files"]) == (
-        ["/app", "/kept", "/bare", "/conf"], {"/bare/": []})
+        ["/app", "/kept", "/bare", "/conf:ro"], {"/bare/": []})
 
 
 def test_a_file_of_variables_sees_the_earlier_ones():
@@ -161,6 +161,8 @@ def compare_with_compose(file):
         assert ({each.removesuffix("_service") for each in group.get("after", [])}
                 == {each.removesuffix("_service") for each in service.get("depends_on", {})})
         for mount in service.get("volumes", []):
+            if mount.get("read_only") and mount.get("source") not in refused:
+                assert mount["target"] + ":ro" in group["volumes"]
             is_copied = mount["type"] == "bind" and mount["source"] not in refused
             if is_copied and os.path.exists(mount["source"]):
                 assert os.path.samefile(group["real_files"][mount["target"]], mount["source"])

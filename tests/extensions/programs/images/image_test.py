@@ -120,6 +120,19 @@ def test_a_mounted_file_can_be_written_but_keeps_its_name():
     assert log() == ["busy", "1", "3"]
 
 
+def test_a_read_only_volume_refuses_each_change():
+    image({"conf/f": "1\n", "conf/d": folder_entry(), "conf/inner/g": ""})
+    changes = ["echo 2 >f", "echo 2 >>f", "echo 2 >new", "mkdir new", "rm f", "rmdir d", "mv f new",
+               "ln f new", "ln -s f new", "chmod 600 f", "chown 70 f", "chmod 700 .", ": >/one"]
+    group = script("cd /conf\n" + "".join(f"({each}) 2>&1\n" for each in changes) + """
+        [ -w f ] || cat f /one; ls -1; mkdir -p d; echo 3 >inner/g; cat inner/g""",
+                   volumes=["/conf:ro", "/conf/inner", "/one:ro"])
+    group["files"]["/one"] = ["one"]
+    play({"app": group})
+    assert [line.rpartition(": ")[2] for line in log()] == [
+        *["Read-only file system"] * len(changes), "1", "one", "d", "f", "inner", "3"]
+
+
 def test_each_volume_is_a_device_of_its_own():
     image({"data/f": ""})
     play({"app": script("stat -c %d / /data /fresh /data/f - </data/f",
@@ -161,12 +174,12 @@ def test_a_renamed_folder_of_a_volume_is_whole_after_a_power_loss(seed):
 
 def test_a_lock_on_a_file_of_the_image_excludes_the_processes_of_its_own_node():
     image({"lock": "", "data/lock": ""})
-    text = """for file in /lock /data/lock; do
+    text = """for file in /lock /data/lock /data /etc; do
         flock $file sh -c 'sleep 1; echo first' & sleep 0.1
         flock -n -s $file -c "echo early"; flock -s $file flock -s $file -c "echo second"; done"""
     play({"app": script(text, count=2, volumes=["/data"])})
-    assert log(1) == log(2) == ["first", "second"] * 2
-    assert [round(time) for time, _ in timed_log(2)] == [1, 1, 2, 2]
+    assert log(1) == log(2) == ["first", "second"] * 4
+    assert [round(time) for time, _ in timed_log(2)] == [1, 1, 2, 2, 3, 3, 4, 4]
 
 
 def test_a_reader_of_a_file_in_a_volume_sees_later_writes():

@@ -35,7 +35,7 @@ A=1 env -u HOME B=2 sh -c 'echo $A$B'
 touch -d @1000000000 a/b/c; cp -pr a d; tar cf - d | tar xf - -C a; stat -c '%a %Y' a/d/b/c
 touch new; [ new -nt d/b/c ] && find a -type f | sort | xargs -n 1 dirname
 install -m 750 /bin/echo own; ./own copied; sed -i s/inh// seven; awk '{ print $1 }' seven
-flock lock flock -n lock true; echo $?
+for file in lock . /bin/sh; do flock $file flock -n $file true; echo $?; done
 """
 BASH_PROBES = 'cat <(echo substituted); read -r a b <<<"1 2"; echo $b; echo x > >(cat); wait $!'
 PYTHON_PROBES = """import os, subprocess, sys, threading, time

@@ -95,13 +95,17 @@ static void disguise(struct stat* status, long inode, bool is_machines) {
   status->st_atim = status->st_ctim = status->st_mtim;
 }
 
+static int mount_behind(int descriptor) {
+  return kind_of(descriptor)->is_file ? descriptors[descriptor].mount : 0;
+}
+
 static void place_on_mount(struct stat* status, int mount) { status->st_dev += (dev_t)mount << 32; }
 
 long do_fstat(int descriptor, struct stat* status) {
   const long error = KERNEL(fstat, descriptor, status);
   if (error != 0) return error;
   disguise(status, inode_behind(descriptor), is_shared_file(descriptor));
-  if (kind_of(descriptor)->is_file) place_on_mount(status, descriptors[descriptor].mount);
+  place_on_mount(status, mount_behind(descriptor));
   if (kind_of(descriptor)->stat != NULL) kind_of(descriptor)->stat(descriptor, status);
   return 0;
 }
@@ -136,6 +140,7 @@ long do_lstat(const char* name, struct stat* status) {
 long do_faccessat(int directory_descriptor, const char* name, int mode) {
   Path path;
   long error = resolve(directory_descriptor, name, &path);
+  if (error == 0 && (mode & W_OK) && path_exists(&path)) error = check_writable(mount_of(&path));
   if (error != 0) return error;
   if (path.image_file == 0 && own_type(&path) != S_IFREG && descriptor_named(&path) < 0)
     return note_if_missing(&path, KERNEL(access, visible_file(&path), mode & ~W_OK));
@@ -164,6 +169,7 @@ static long change_attribute(int descriptor, const char* name, int flags,
                              struct ControlQuestion change) {
   if (name == NULL || (name[0] == 0 && (flags & AT_EMPTY_PATH))) {
     if (KERNEL(fcntl, descriptor, F_GETFD) < 0) return -EBADF;
+    if (check_writable(mount_behind(descriptor)) != 0) return -EROFS;
     change.number = inode_behind(descriptor);
     notify_of_file(descriptor, IN_ATTRIB);
   } else {
@@ -176,6 +182,7 @@ static long change_attribute(int descriptor, const char* name, int flags,
       return change_attribute(parse_number(name + length_of(open_files)), NULL, 0, change);
     change.number = inode_at(&path);
     if (change.number == 0 && shared_type(&path) == 0) return -ENOENT;
+    if (check_writable(mount_of(&path)) != 0) return -EROFS;
     const bool allows_exec = change.what == control_chmod && (change.size & S_IXUSR);
     if (change.number == 0 && allows_exec && do_faccessat(descriptor, name, X_OK) != 0)
       return refuse_change(&path);

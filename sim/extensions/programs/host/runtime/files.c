@@ -50,22 +50,18 @@ long refuse_change(const Path* path) {
 
 // --- The kinds of files --------------------------------------------------------------------------
 
-// A project file lies beside the program or in memory. Its times are hidden.
-static const Kind project_file = {.begin_sync = sync_nothing, .is_file = true};
-
 // Sets a lock on the bytes from `start` on. With F_OFD_GETLK, this returns whether another has one.
 static bool lock_bytes(int descriptor, int command, short type, long start, long count) {
   struct flock range = {.l_type = type, .l_whence = SEEK_SET, .l_start = start, .l_len = count};
   return KERNEL(fcntl, descriptor, command, &range) == 0 && range.l_type != F_UNLCK;
 }
 
-// All nodes share the image's real file, so each has two bytes of its own there, far beyond the
-// end. A read lock on the first stands for LOCK_EX, and one on the second for LOCK_SH.
-static long lock_of_image(int descriptor, int operation) {
-  if (!has_image) return 0;  // A lock on the machine's file could disturb other programs.
+// Each node has two bytes of its own in the real file, far beyond the end. A read lock on the first
+// stands for LOCK_EX, and one on the second for LOCK_SH. No flock() of a real program meets them.
+long lock_within_node(int descriptor, int operation) {
   const long first = (long)(digest_of_private_folder() >> 3) * 2;
   const bool is_exclusive = (operation & LOCK_EX) != 0;
-  shared.has_locked_image = true;
+  shared.has_locked_shared_file = true;
   lock_bytes(descriptor, F_OFD_SETLK, F_UNLCK, first, 2);
   if (!(operation & LOCK_UN)) {
     if (lock_bytes(descriptor, F_OFD_GETLK, F_WRLCK, first, is_exclusive ? 2 : 1))
@@ -76,10 +72,14 @@ static long lock_of_image(int descriptor, int operation) {
   return 0;
 }
 
-static void close_shared(int descriptor) { has_changed |= shared.has_locked_image; }
+void close_shared(int descriptor) { has_changed |= shared.has_locked_shared_file; }
 
 static const Kind shared_file = {
-    .lock = lock_of_image, .begin_sync = sync_nothing, .close = close_shared, .is_file = true};
+    .lock = lock_within_node, .begin_sync = sync_nothing, .close = close_shared, .is_file = true};
+
+// A project file lies beside the program or in memory. Its times are hidden.
+static const Kind project_file = {
+    .lock = lock_within_node, .begin_sync = sync_nothing, .close = close_shared, .is_file = true};
 
 static long read_entropy_at(int descriptor, struct iovec room, long offset) {
   return fill_random(room.iov_base, room.iov_len);
@@ -202,7 +202,19 @@ static void note_size(int descriptor, long size) {
   note_change(descriptor, (struct DeferredCall){.what = control_resized, .size = size}, NULL, 0);
 }
 
+// Returns the error that a read-only volume causes, in Linux's order.
+static long check_opening(const Path* path, int flags) {
+  if (check_writable(mount_of(path)) == 0) return 0;
+  const int type = own_type(path) != 0 ? own_type(path) : shared_type(path);
+  if (type == 0) return flags & O_CREAT ? -EROFS : -ENOENT;
+  if ((flags & O_CREAT) && (flags & O_EXCL)) return -EEXIST;
+  if (type == S_IFDIR) return -EISDIR;
+  return flags & (O_ACCMODE | O_TRUNC) ? -EROFS : 0;
+}
+
 static long open_own(Path* path, int flags, int mode) {
+  const long refusal = check_opening(path, flags);
+  if (refusal != 0) return refusal;
   if (path->image_file != 0 && shared_type(path) == S_IFREG && (flags & O_EXCL) == 0) {
     const long error = take_over(path);
     if (error != 0) return error;

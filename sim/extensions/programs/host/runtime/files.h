@@ -32,10 +32,6 @@ extern Text guest_program;
 extern bool has_image;
 // The last two are empty without an image.
 void start_paths(const char* private_folder, const char* image, const char* working_folder);
-// Takes the folders and files that are file systems of their own, one in each line.
-void start_mounts(const char* lines);
-// Returns the number of the innermost one around a path, or 0 for the root.
-int mount_of(const Path* path);
 // Differs between all incarnations of nodes that this machine runs. The guest must never see it.
 uint64_t digest_of_private_folder(void);
 // Sets guest_program, which /proc/self/exe leads to.
@@ -67,6 +63,7 @@ int descriptor_named(const Path* path);
 // of the machine.
 int own_type(const Path* path);
 int shared_type(const Path* path);
+bool path_exists(const Path* path);
 // The real inode of the private file or folder, or 0 if there is none.
 long own_inode(const Path* path);
 // Whether the guest may see the machine's file of this name in a folder.
@@ -102,6 +99,26 @@ long long begin_sync_on_disk(int descriptor);
 long outcome_of_sync(long long ticket);
 // Makes the current thread wait for the disk, and returns `result`.
 long sync_file(int descriptor, long result);
+
+// Serves flock() for a file or folder whose real one all nodes may share.
+long lock_within_node(int descriptor, int operation);
+// Wakes those who wait for such a lock, which may end with the descriptor.
+void close_shared(int descriptor);
+
+// --- mounts.c ------------------------------------------------------------------------------------
+
+// Takes one path in each line. BALLAST_READ_ONLY_MARK may follow it.
+void start_mounts(const char* lines);
+// Both return the number of the innermost mount around a path, or 0 for the root.
+int mount_of(const Path* path);
+int mount_of_parent(const Path* path);
+bool is_mount_point(const Path* path);
+// Each returns 0, or the error with which Linux refuses such a change.
+long check_writable(int mount);
+long check_new_name(const Path* path);
+long check_link(const Path* old, const Path* new);
+long check_rename(const Path* old, const Path* new, bool may_replace);
+void refuse_to_move_mounts(const Path* folder);
 
 // --- folders.c -----------------------------------------------------------------------------------
 

@@ -210,7 +210,7 @@ typedef struct __attribute__((aligned(page_size))) {
   size_t deferred_size;
   int holders[4 * max_sockets];  // See Descriptor::holders. A free slot has 0.
   int own_sdk_streams;           // This counts the streams that sdk.c has handed out.
-  bool has_locked_image;         // See lock_of_image().
+  bool has_locked_shared_file;   // See lock_within_node().
   KnownLook looks[1 << 14];      // See may_see().
   // The latest answers of this edition. They are replaced in turn, because the number of questions
   // must not depend on real inodes.

@@ -45,7 +45,8 @@ long do_symlinkat(const char* target, int directory_descriptor, const char* name
   if (length_of(target) >= max_path) return -ENAMETOOLONG;
   Path path;
   long error = resolve_name(directory_descriptor, name, &path);
-  if (error == 0) error = shared_type(&path) != 0 ? -EEXIST : prepare_own(&path);
+  if (error == 0) error = check_new_name(&path);
+  if (error == 0) error = prepare_own(&path);
   if (error == 0) error = write_link(&path, target);
   if (error != 0) return error;
   ask_about((struct ControlQuestion){.what = control_linked}, path.guest.chars, "");

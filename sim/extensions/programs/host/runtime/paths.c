@@ -299,6 +299,8 @@ int shared_type(const Path* path) {
   return type_of(path->shared.chars, path->is_in_image ? AT_SYMLINK_NOFOLLOW : 0);
 }
 
+bool path_exists(const Path* path) { return own_type(path) != 0 || shared_type(path) != 0; }
+
 long own_inode(const Path* path) {
   struct stat status;
   return has_private_folder && KERNEL(lstat, path->own.chars, &status) == 0 ? status.st_ino : 0;
