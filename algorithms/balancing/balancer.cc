@@ -140,7 +140,11 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
       expire_attempt(attempts_[static_cast<std::uint32_t>(step.timer_key() - 1)], step);
       break;
     case Timer::retry:
-      resume_waiting_request(pending_[step.timer_key() - first_ticket_.value], step);
+      if (step.timer_key() >= first_syn_key) {
+        repeat_syn(step);
+      } else {
+        resume_waiting_request(pending_[step.timer_key() - first_ticket_.value], step);
+      }
       break;
     case Timer::hedge:
       if (PendingRequest& pending = pending_[step.timer_key() - first_ticket_.value];
@@ -169,9 +173,6 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
     case Timer::skip:
       health_.update_skipped(endpoint, step);
       break;
-    case Timer::syn:
-      repeat_syn(step);
-      break;
   }
   finish_step(step);
 }
@@ -188,8 +189,8 @@ void Balancer::arrive(const Arrival& arrival, Step<Balancer>& step) {
   if (may_accept() && unaccepted_.empty()) return accept(arrival, step);
   if (!config_.backlog || unaccepted_.size() <= *config_.backlog)
     return unaccepted_.push_back(arrival);
-  turned_away_.emplace(++turned_away_count_, arrival);
-  step.set_timer({Timer::syn, turned_away_count_}, syn_timeout(arrival.repeated_syns));
+  step.set_timer({Timer::retry, next_syn_key_}, syn_timeout(arrival.repeated_syns));
+  turned_away_.emplace(next_syn_key_++, arrival);
 }
 
 void Balancer::repeat_syn(Step<Balancer>& step) {

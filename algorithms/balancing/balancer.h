@@ -82,6 +82,7 @@ inline constexpr std::array<GoalInfo, 7> balancer_goals{{
 //   timeout                      The oldest request may be overdue.
 //   per_try  attempt's slot + 1  The attempt may have reached per_try_timeout.
 //   retry    ticket              The wait for a retry is over, or queue_timeout has passed.
+//            see turned_away_    The client of a request beyond the backlog repeats its SYN.
 //   hedge    ticket              The next hedged copy is due.
 //   sweep                        The outlier detector compares the endpoints.
 //   scale                        The autoscaler looks at the load.
@@ -89,9 +90,8 @@ inline constexpr std::array<GoalInfo, 7> balancer_goals{{
 //   poll                         The inference servers are asked for their metrics.
 //   check    endpoint + 1        The endpoint's next probe is due, or its current one is late.
 //   skip     endpoint + 1        The endpoint's fail_timeout is over.
-//   syn      see turned_away_    The client of a request beyond the backlog tries again.
 BALLAST_ENUM(BalancerTimer, probe, timeout, per_try, retry, hedge, sweep, scale, started, poll,
-             check, skip, syn);
+             check, skip);
 
 // One endpoint as it appears in BalancerState.
 struct EndpointView {
@@ -437,9 +437,10 @@ class Balancer : public WithMutants<Balancer> {
   bool is_queue_stalled_ = false;  // See the option takeover_stalls_queue.
   std::uint64_t outstanding_attempts_ = 0;
   std::deque<Arrival> unaccepted_;  // These wait because of max_accepted.
-  // These have found the backlog full. The key is that of their timer.
+  // These have found the backlog full. The key is that of their timer, and lies above all tickets.
+  static constexpr std::uint64_t first_syn_key = std::uint64_t{1} << 48;
   std::map<std::uint64_t, Arrival> turned_away_;
-  std::uint64_t turned_away_count_ = 0;
+  std::uint64_t next_syn_key_ = first_syn_key;
   LongLivedConnections long_lived_connections_;
   // Idle connections have no entry here.
   HashMap<ConnectionId, ConnectionUsers> connection_users_;

@@ -35,13 +35,14 @@ std::map<std::string_view, double> shares_of_seeds(const Scenario& scenario,
 
 }  // namespace
 
-TEST_CASE("each key of the profile gets between half and twice its share of the events" *
+TEST_CASE("the suited rows of each key get between half and twice their share of the events" *
           needs({"raft"})) {
   const Scenario scenario = raft_with(R"("count": 5)");
   const Profile profile = *find_profile("default");
   const BaselineRuns baseline_runs;
   std::map<WorkShare, double> events;
   double all_events = 0, all_work = 0;
+  std::map<WorkShare, double> weights, work;
   for (std::uint64_t seed = 1; seed <= 400; ++seed) {
     const RunOutcome outcome = run(with_random_faults(scenario, profile, seed, baseline_runs));
     events[row_of_seed({scenario, profile, baseline_runs}, seed).share] +=
@@ -49,9 +50,17 @@ TEST_CASE("each key of the profile gets between half and twice its share of the 
     all_events += static_cast<double>(outcome.counters.events);
   }
   REQUIRE(events.size() == 4);  // These nodes keep no files.
-  for (const auto& each : events) all_work += static_cast<double>(profile.work_for(each.first));
+  for (const NemesisRow& row : nemesis_table())
+    weights[row.share] += static_cast<double>(row.weight);
+  for (const NemesisRow& row : nemesis_table()) {
+    if (!row.is_drawn_for({scenario, profile, baseline_runs})) continue;
+    const double part =
+        static_cast<double>(profile.work_for(row.share) * row.weight) / weights[row.share];
+    work[row.share] += part;
+    all_work += part;
+  }
   for (const auto& [share, count] : events) {
-    const double wanted = static_cast<double>(profile.work_for(share)) / all_work;
+    const double wanted = work[share] / all_work;
     CHECK(count / all_events > wanted / 2);
     CHECK(count / all_events < wanted * 2);
   }
