@@ -22,10 +22,16 @@ constexpr std::uint64_t sure_requests = 512;
 constexpr std::uint64_t cheap_run_events = 100'000;
 constexpr std::uint64_t max_backlog = 50'000;
 
+// A bound on a count or an extreme is meant for the usual duration, if that meets the faults.
+std::size_t bounds_on_usual_duration(const Scenario& s) {
+  if (!s.expect || *cycle_of(s) * 2 > s.duration) return 0;
+  return static_cast<std::size_t>(std::ranges::count_if(s.expect->bounds, depends_on_duration));
+}
+
 bool asks_only_about_usual_duration(const Scenario& s) {
-  return s.expect && (s.expect->verdict != Verdict::held ||
-                      (!s.expect->bounds.empty() &&
-                       std::ranges::all_of(s.expect->bounds, depends_on_duration)));
+  return s.expect &&
+         (s.expect->verdict != Verdict::held ||
+          (!s.expect->bounds.empty() && bounds_on_usual_duration(s) == s.expect->bounds.size()));
 }
 
 bool has_steady_state(const CellPlan& cell) {
@@ -139,10 +145,10 @@ void settle(std::span<CellPlan> sides, std::uint64_t seeds, Trials& trials) {
   for (std::size_t i = 0; i < sides.size(); ++i) {
     CellPlan& side = sides[i];
     const Duration usual = side.scenario.duration;
+    const bool needs_usual_run = bounds_on_usual_duration(side.scenario) > 0;
     set_length(side, length);
     side.spec.has_settled_pilot = pilots[i].has_settled() && pilots[i].length <= length;
-    if (side.scenario.expect &&
-        std::ranges::any_of(side.scenario.expect->bounds, depends_on_duration)) {
+    if (needs_usual_run) {
       side.usual_duration = usual;
       side.spec.notes.push_back(
           {"bounds_judged_as_written",

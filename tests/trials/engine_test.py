@@ -252,7 +252,7 @@ def test_a_further_bound_turns_no_miss_into_a_pass(folder):
     answer("sweep s.json --profile none --seeds 1..3 --require p99<1s --require max<1h", 3)
     save(folder, faults=[{"every": "30s", "for": "3s", "pause": 1}])
     for more in "", "--require p50<1s":
-        answer(f"sweep s.json --seeds 1..3 --require longest_outage<1s {more}", 2)
+        answer(f"sweep s.json --seeds 1..3 --require longest_outage<1s {more}", 3)
 
 
 @pytest.mark.needs("raft")
