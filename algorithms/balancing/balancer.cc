@@ -182,7 +182,7 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
 void Balancer::on_request(const Request& request, Step<Balancer>& step) {
   now_ = step.monotonic();
   if (request.command.operation == Operation::administer && execute_command(request, step)) return;
-  arrive({request, step.return_path(), now_}, step);
+  arrive({request, step.return_path(), now_, step.connection()}, step);
 }
 
 void Balancer::arrive(const Arrival& arrival, Step<Balancer>& step) {
@@ -193,11 +193,14 @@ void Balancer::arrive(const Arrival& arrival, Step<Balancer>& step) {
   turned_away_.emplace(next_syn_key_++, arrival);
 }
 
+// A client that has given up has closed its connection, and comes no more.
 void Balancer::repeat_syn(Step<Balancer>& step) {
   const auto entry = turned_away_.extract(step.timer_key());
-  if (!entry || now_ - entry.mapped().at >= max_connect_time) return;
-  ++entry.mapped().repeated_syns;
-  arrive(entry.mapped(), step);
+  if (!entry) return;
+  Arrival& arrival = entry.mapped();
+  ++arrival.repeated_syns;
+  if (now_ - arrival.at < max_connect_time && step.connect_time(arrival.connection))
+    arrive(arrival, step);
 }
 
 void Balancer::accept(const Arrival& arrival, Step<Balancer>& step) {

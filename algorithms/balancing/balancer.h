@@ -173,6 +173,7 @@ class Balancer : public WithMutants<Balancer> {
     Request request;
     ReturnPath path;
     Time at;
+    ConnectionId connection;
     std::uint32_t repeated_syns = 0;
   };
 

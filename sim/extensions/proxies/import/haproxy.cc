@@ -65,6 +65,7 @@ void list_parameter(const Directive& line, std::size_t& i, std::size_t& last_unk
 // The lines that hold for the backend's clients. Each may be null.
 struct Frontend {
   const Directive* limit = nullptr;
+  const Directive* backlog = nullptr;  // Without such a line, this is a `maxconn`.
   const Directive* client_timeout = nullptr;
   const Directive* closing = nullptr;  // This says whether connections outlast a request.
 };
@@ -182,7 +183,7 @@ class Backend {
         draft_.ignore(*line, "http-request disable-l7-retry", "the model knows only METH_POST");
       }
     }
-    if (frontend.limit != nullptr) read_frontend_limit(*frontend.limit, is_tcp);
+    if (frontend.limit != nullptr) read_frontend_limit(frontend, is_tcp);
     if (const Directive* line = last_["option:allbackups"])
       draft_.take(*line, "all_backups", line->words[0] == "no" ? "false" : "true");
   }
@@ -215,14 +216,16 @@ class Backend {
   }
 
   // Further clients wait until they are accepted, and no timeout of HAProxy runs for them.
-  void read_frontend_limit(const Directive& line, bool is_tcp) {
+  void read_frontend_limit(const Frontend& frontend, bool is_tcp) {
+    const Directive& line = *frontend.limit;
     const std::uint64_t limit = draft_.number(line, line.word(1));
     if (is_tcp && limit < imported_clients)
       return draft_.ignore(line, "maxconn", "the model limits no long-lived connections");
     if (is_tcp) return draft_.note(line, Fate::harmless, "the scenario has no more clients");
     draft_.take(line, "max_accepted", std::to_string(limit));
     constexpr std::uint64_t somaxconn = 4096;  // Linux cuts a longer backlog to this.
-    draft_.take(line, "backlog", std::to_string(std::min(limit, somaxconn)));
+    const std::uint64_t backlog = draft_.number(*frontend.backlog, frontend.backlog->word(1));
+    draft_.take(*frontend.backlog, "backlog", std::to_string(std::min(backlog, somaxconn)));
   }
 
   // Whether a 503 without a body meets this term of `http-check expect`.
@@ -542,8 +545,10 @@ Frontend frontend_of(const Section& section, const std::vector<Section>& section
     const std::string name = joined(keyword_of(*line), ":");
     if (is_among(name, "timeout:client clitimeout")) frontend.client_timeout = line;
     if (name == "maxconn") frontend.limit = line;
+    if (name == "backlog") frontend.backlog = line;
     if (is_among(keyword_of(*line).back(), closing_options)) frontend.closing = line;
   }
+  if (limit_of(frontend.backlog) == UINT64_MAX) frontend.backlog = frontend.limit;
   for (const Section& global : sections) {
     for (const Directive& line : global.lines) {
       if (global.head.words[0] == "global" && line.words[0] == "maxconn" &&
@@ -552,6 +557,7 @@ Frontend frontend_of(const Section& section, const std::vector<Section>& section
     }
   }
   if (limit_of(frontend.limit) == UINT64_MAX) frontend.limit = nullptr;
+  if (limit_of(frontend.backlog) == UINT64_MAX) frontend.backlog = frontend.limit;
   return frontend;
 }
 
@@ -562,8 +568,8 @@ std::string settings_of(const Frontend& frontend, const std::vector<const Direct
     const auto is_limit = [&](const std::string& word) {
       return line->words[0] == "bind" && is_among(word, "maxconn backlog");
     };
-    if (line == frontend.limit || line == frontend.client_timeout || line == frontend.closing ||
-        rule_for(haproxy_rules(), line->words).fate == Fate::ignored ||
+    if (line == frontend.limit || line == frontend.backlog || line == frontend.client_timeout ||
+        line == frontend.closing || rule_for(haproxy_rules(), line->words).fate == Fate::ignored ||
         std::ranges::any_of(line->words, is_limit))
       settings += joined(line->words, " ") + ";";
   }

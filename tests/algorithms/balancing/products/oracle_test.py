@@ -70,6 +70,13 @@ RULES = [
             f"{CHECK}; maxconn 10; retries 5; timeout connect 4s", "lose"),
     case_of("haproxy: clients beyond the backlog miss an outage",
             f"{CHECK}; maxconn 10; retries 5; timeout connect 4s", "lose", victims=(1, 2, 3, 4)),
+    case_of("haproxy: a long backlog keeps all clients",
+            f"{CHECK}; maxconn 10; backlog 999; retries 5; timeout connect 4s", "lose",
+            victims=(1, 2, 3, 4)),
+    case_of("haproxy: the backlog follows the frontend's maxconn, and not the global one", "",
+            "lose", weights=(1, 1), victims=(1, 2),
+            text="global\nnbthread 1\nmaxconn 10\nlisten pool\nmode http\nbind @0\nmaxconn 999\n"
+                 f"retries 5\ntimeout connect 4s\n{CHECK}\nserver s1 @1\nserver s2 @2\n"),
     case_of("haproxy: a check without timeout connect", "", "lose", weights=(1, 1),
             text="global\nnbthread 1\nlisten pool\nmode http\nbind @0\ntimeout check 5s\n"
                  "default-server check inter 500ms\nserver s1 @1\nserver s2 @2\n"),

@@ -22,3 +22,11 @@ def test_clients_beyond_the_backlog_come_again_each_second():
                   "script": [{"at": "1s", "client": n + 1, "work": {}} for n in range(7)]})
     assert [each["time"] // (100 * MS) for each in run.records("stated", "returned")] == [
         11, 12, 13, 21, 22, 23, 31]
+
+
+def test_a_client_that_has_given_up_repeats_no_syn():
+    run = Run({"lb": balancer("web", like="haproxy", max_accepted=1, backlog=1),
+               "web": endpoint("100ms")}, duration="5s", workload={
+                  "clients": 7, "retry_after": None, "timeout": "500ms",
+                  "script": [{"at": "1s", "client": n + 1, "work": {}} for n in range(7)]})
+    assert len(run.records("stated", "routed")) == 3
