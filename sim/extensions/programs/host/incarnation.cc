@@ -92,6 +92,9 @@ MachineSetup with_volumes(MachineSetup setup, const Launch& launch) {
     const std::string_view mark =
         volume.ends_with(BALLAST_READ_ONLY_MARK) ? BALLAST_READ_ONLY_MARK : "";
     volume.resize(volume.size() - mark.size());
+    if (volume.contains(':'))
+      throw ProgramError{cannot_start, ": a volume is a path, which only :ro may follow, and not " +
+                                           excerpt(scenario_path(volume))};
     const bool is_file =
         !volume.ends_with('/') && std::ranges::contains(setup.files, volume, &InstalledFile::path);
     if (image != nullptr) volume = resolved_in(image->tree(), place_on_node(launch, volume));

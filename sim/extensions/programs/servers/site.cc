@@ -316,7 +316,11 @@ MachineSetup Site::setup_of(NodeId node, const Settings& settings, TemplateUse& 
   for (const auto& [path, lines, at] : spec->files.members)
     setup.files.push_back({guest_path(path), fill(lines.text), path});
   setup.real_files = spec->real_files.files;
-  for (const std::string& each : spec->volumes) setup.volumes.push_back(guest_path(fill(each)));
+  for (const std::string& each : spec->volumes) {
+    const std::string text = fill(each);
+    const std::size_t options = std::min(text.find(':'), text.size());
+    setup.volumes.push_back(guest_path(text.substr(0, options)) + text.substr(options));
+  }
   return setup;
 }
 

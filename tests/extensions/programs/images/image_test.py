@@ -123,14 +123,20 @@ def test_a_mounted_file_can_be_written_but_keeps_its_name():
 def test_a_read_only_volume_refuses_each_change():
     image({"conf/f": "1\n", "conf/d": folder_entry(), "conf/inner/g": ""})
     changes = ["echo 2 >f", "echo 2 >>f", "echo 2 >new", "mkdir new", "rm f", "rmdir d", "mv f new",
-               "ln f new", "ln -s f new", "chmod 600 f", "chown 70 f", "chmod 700 .", ": >/one"]
+               "ln f new", "ln -s f new", "chmod 600 f", "chown 70 f", "chmod 700 .", ": >/one",
+               ": >/var/log/kept/new"]
     group = script("cd /conf\n" + "".join(f"({each}) 2>&1\n" for each in changes) + """
         [ -w f ] || cat f /one; ls -1; mkdir -p d; echo 3 >inner/g; cat inner/g""",
-                   volumes=["/conf:ro", "/conf/inner", "/one:ro"])
+                   volumes=["/conf:ro", "/conf/inner", "/one:ro", "/var/log/kept/.:ro"])
     group["files"]["/one"] = ["one"]
     play({"app": group})
     assert [line.rpartition(": ")[2] for line in log()] == [
         *["Read-only file system"] * len(changes), "1", "one", "d", "f", "inner", "3"]
+
+
+def test_a_volume_takes_no_other_option():
+    image()
+    play({"app": script("true", volumes=["/conf:ro,z"])}, code=65)
 
 
 def test_each_volume_is_a_device_of_its_own():

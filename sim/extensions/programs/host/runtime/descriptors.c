@@ -33,7 +33,9 @@ void hold(int descriptor) {
 static void release(int descriptor) {
   int* const holders = descriptors[descriptor].holders;
   descriptors[descriptor].holders = NULL;
-  if (holders != NULL && --*holders == 0) kind_of(descriptor)->release(descriptor);
+  if (holders == NULL || --*holders > 0) return;
+  drop_lock(holders);
+  if (kind_of(descriptor)->release != NULL) kind_of(descriptor)->release(descriptor);
 }
 
 long adopt(long descriptor, const Kind* kind) {
@@ -46,7 +48,7 @@ long adopt(long descriptor, const Kind* kind) {
   if (descriptor >= descriptor_count) descriptor_count = (int)descriptor + 1;
   stop_watching((int)descriptor);
   release((int)descriptor);
-  if (kind->release != NULL) known->holders = new_holder_count();
+  if (kind->release != NULL || kind->is_file) known->holders = new_holder_count();
   hold((int)descriptor);
   known->kind = kind;
   known->number = known->mount = 0;
@@ -128,11 +130,6 @@ long do_close_range(unsigned first, unsigned last, int flags) {
 }
 
 // --- Controlling ---------------------------------------------------------------------------------
-
-long do_flock(int descriptor, int operation) {
-  const Kind* const kind = kind_of(descriptor);
-  return kind->lock != NULL ? kind->lock(descriptor, operation) : 0;
-}
 
 long do_fcntl(int descriptor, int command, long argument) {
   const int attempt = command == F_OFD_SETLKW ? F_OFD_SETLK

@@ -183,6 +183,7 @@ __attribute__((used)) void start_host(long* stack) {
   start_process_files();
   start_shared_memory();
   start_inotify();
+  start_locks();
   start_timerfd();
   start_scheduler(next_random(&seed));
   start_paths(words[1], words[2], words[3]);

@@ -1,6 +1,5 @@
 // Opens, changes and syncs files; paths.c says where they lie. The simulator hears of each
 // change in the private folder; see file_cache.h.
-#include <sys/file.h>
 #include <sys/mman.h>
 
 #include "sim/extensions/programs/host/runtime/handlers.h"
@@ -50,36 +49,9 @@ long refuse_change(const Path* path) {
 
 // --- The kinds of files --------------------------------------------------------------------------
 
-// Sets a lock on the bytes from `start` on. With F_OFD_GETLK, this returns whether another has one.
-static bool lock_bytes(int descriptor, int command, short type, long start, long count) {
-  struct flock range = {.l_type = type, .l_whence = SEEK_SET, .l_start = start, .l_len = count};
-  return KERNEL(fcntl, descriptor, command, &range) == 0 && range.l_type != F_UNLCK;
-}
-
-// Each node has two bytes of its own in the real file, far beyond the end. A read lock on the first
-// stands for LOCK_EX, and one on the second for LOCK_SH. No flock() of a real program meets them.
-long lock_within_node(int descriptor, int operation) {
-  const long first = (long)(digest_of_private_folder() >> 3) * 2;
-  const bool is_exclusive = (operation & LOCK_EX) != 0;
-  shared.has_locked_shared_file = true;
-  lock_bytes(descriptor, F_OFD_SETLK, F_UNLCK, first, 2);
-  if (!(operation & LOCK_UN)) {
-    if (lock_bytes(descriptor, F_OFD_GETLK, F_WRLCK, first, is_exclusive ? 2 : 1))
-      return operation & LOCK_NB ? -EAGAIN : poll_for(never, 0);
-    lock_bytes(descriptor, F_OFD_SETLK, F_RDLCK, is_exclusive ? first : first + 1, 1);
-  }
-  has_changed = true;
-  return 0;
-}
-
-void close_shared(int descriptor) { has_changed |= shared.has_locked_shared_file; }
-
-static const Kind shared_file = {
-    .lock = lock_within_node, .begin_sync = sync_nothing, .close = close_shared, .is_file = true};
-
 // A project file lies beside the program or in memory. Its times are hidden.
-static const Kind project_file = {
-    .lock = lock_within_node, .begin_sync = sync_nothing, .close = close_shared, .is_file = true};
+static const Kind project_file = {.begin_sync = sync_nothing, .is_file = true};
+static const Kind shared_file = {.begin_sync = sync_nothing, .is_file = true};
 
 static long read_entropy_at(int descriptor, struct iovec room, long offset) {
   return fill_random(room.iov_base, room.iov_len);
@@ -118,12 +90,6 @@ static long set_flags_of_own(int descriptor, long flags) {
   return KERNEL(fcntl, descriptor, F_SETFL, flags & ~O_DIRECT);
 }
 
-static long lock_own(int descriptor, int operation) {
-  const long result = KERNEL(flock, descriptor, operation | LOCK_NB);
-  has_changed |= result == 0;
-  return result == -EAGAIN && (operation & LOCK_NB) == 0 ? poll_for(never, 0) : result;
-}
-
 // A thread may wait for a lock that ends with the descriptor.
 static void close_own(int descriptor) { has_changed = true; }
 
@@ -138,7 +104,6 @@ static const Kind private_file = {
     .read_at = read_own_at,
     .write_at = write_own_at,
     .set_flags = set_flags_of_own,
-    .lock = lock_own,
     .begin_sync = begin_sync_on_disk,
     .close = close_own,
     .release = release_own,
@@ -247,6 +212,8 @@ static long open_own(Path* path, int flags, int mode) {
 
 // All that a server writes below /var/log goes to its log. The file exists, but stays empty.
 static long open_log(Path* path, int flags, int mode) {
+  const long refusal = check_opening(path, flags);
+  if (refusal != 0) return refusal;
   const long file = own_type(path) == 0 ? open_own(path, flags, mode) : -EEXIST;
   if (file >= 0) do_close((int)file);
   return open_log_file(path->guest.chars);

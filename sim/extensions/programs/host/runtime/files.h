@@ -100,10 +100,11 @@ long outcome_of_sync(long long ticket);
 // Makes the current thread wait for the disk, and returns `result`.
 long sync_file(int descriptor, long result);
 
-// Serves flock() for a file or folder whose real one all nodes may share.
-long lock_within_node(int descriptor, int operation);
-// Wakes those who wait for such a lock, which may end with the descriptor.
-void close_shared(int descriptor);
+// --- locks.c -------------------------------------------------------------------------------------
+
+void start_locks(void);
+// Ends the lock of flock() that a descriptor with these Descriptor::holders has, if any.
+void drop_lock(const int* holders);
 
 // --- mounts.c ------------------------------------------------------------------------------------
 

@@ -106,9 +106,7 @@ static void release_directory(int descriptor) { hold_folder(place_of(descriptor)
 
 static const Kind directory = {
     .seek = seek_in_directory,
-    .lock = lock_within_node,
     .begin_sync = begin_sync_on_disk,
-    .close = close_shared,
     .release = release_directory,
     .is_file = true,
 };

@@ -210,7 +210,6 @@ typedef struct __attribute__((aligned(page_size))) {
   size_t deferred_size;
   int holders[4 * max_sockets];  // See Descriptor::holders. A free slot has 0.
   int own_sdk_streams;           // This counts the streams that sdk.c has handed out.
-  bool has_locked_shared_file;   // See lock_within_node().
   KnownLook looks[1 << 14];      // See may_see().
   // The latest answers of this edition. They are replaced in turn, because the number of questions
   // must not depend on real inodes.
@@ -423,8 +422,6 @@ typedef struct {
   long (*set_flags)(int descriptor, long flags);
   // This leaves the requests that it does not know to usual_ioctl(), which is also the default.
   long (*ioctl)(int descriptor, unsigned request, long argument);
-  // Without this, flock() succeeds and locks nothing.
-  long (*lock)(int descriptor, int operation);
   // See begin_sync(). Without this, a sync fails with EINVAL.
   long long (*begin_sync)(int descriptor);
   // This corrects what fstat() has found.
@@ -448,7 +445,8 @@ typedef struct {
   const Kind* kind;
   bool syncs;  // O_SYNC
   int number;  // This identifies the object among those of its kind, such as a socket or a timer.
-  // This counts the copies of the descriptor in all processes, if its kind has `release`.
+  // This counts the copies of the descriptor in all processes, if it is a file or its kind has
+  // `release`.
   int* holders;
   bool has_datagrams;
   bool is_nested;           // Another epoll has watched this one.

@@ -1,0 +1,52 @@
+// Serves flock(). All nodes share the real files of the machine and of an image, with each other
+// and with real programs, so the kernel cannot keep these locks.
+#include <sys/file.h>
+
+#include "sim/extensions/programs/host/runtime/handlers.h"
+
+typedef struct {
+  dev_t device;
+  ino_t inode;
+  int mode;  // This is LOCK_SH, LOCK_EX, or 0 for none.
+} Lock;
+
+// As on Linux, a lock belongs to all copies of a descriptor. So the places follow Shared::holders.
+static struct __attribute__((aligned(page_size))) {
+  int count;  // the places that were ever used
+  Lock all[COUNT(shared.holders)];
+} locks;
+
+void start_locks(void) { share_among_processes(&locks, sizeof locks); }
+
+void drop_lock(const int* holders) {
+  const int place = (int)(holders - shared.holders);
+  if (place >= locks.count || locks.all[place].mode == 0) return;
+  locks.all[place].mode = 0;
+  has_changed = true;
+}
+
+static bool is_excluded(Lock wanted) {
+  for (const Lock* each = locks.all; each < locks.all + locks.count; ++each) {
+    if (each->mode != 0 && each->device == wanted.device && each->inode == wanted.inode &&
+        (each->mode == LOCK_EX || wanted.mode == LOCK_EX))
+      return true;
+  }
+  return false;
+}
+
+long do_flock(int descriptor, int operation) {
+  const int mode = operation & ~LOCK_NB;
+  if (mode != LOCK_SH && mode != LOCK_EX && mode != LOCK_UN) return -EINVAL;
+  struct stat status;
+  const long error = KERNEL(fstat, descriptor, &status);
+  if (error != 0 || !kind_of(descriptor)->is_file) return error;
+  drop_lock(descriptors[descriptor].holders);
+  if (mode == LOCK_UN) return 0;
+  const Lock wanted = {status.st_dev, status.st_ino, mode};
+  if (is_excluded(wanted)) return operation & LOCK_NB ? -EAGAIN : poll_for(never, 0);
+  const int place = (int)(descriptors[descriptor].holders - shared.holders);
+  locks.all[place] = wanted;
+  if (place >= locks.count) locks.count = place + 1;
+  has_changed = true;
+  return 0;
+}
