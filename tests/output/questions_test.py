@@ -91,8 +91,9 @@ class Outages(Case):
             self.assertNotIn("final_outage", told)
 
     def test_the_election_at_boot_is_neither_a_failover_nor_a_finding(self):
-        told = self.ask(STORE, "--set workload.start=0s")
-        self.assertLess(told["metrics"]["failover_time_ns"], told["metrics"]["write_outage_ns"])
+        self.assertLess(self.ask(STORE)["metrics"]["failover_time_ns"], 50 * MS)
+        told = self.ask(STORE, "--set workload.start=0s")  # Writes now wait for that election.
+        self.assertEqual(told["metrics"]["failover_time_ns"], told["metrics"]["write_outage_ns"])
         self.assertEqual((told["outages"], told["metrics"]["availability"]), ([], 1))
 
     def test_a_slow_service_is_not_down(self):

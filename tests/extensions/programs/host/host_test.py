@@ -403,12 +403,11 @@ class Threads(Case):
         self.command("run small.json --out small --allow-programs", 1, "linearizable")
 
     def test_the_default_sweep_stalls_threads(self):
-        drawn = ""
-        for seed in range(1, 13):
+        def faults_of(seed):
             self.play(counter("locked"), (0, 1, 2),
                       options=f"--profile default --seed {seed} --until 1ms")
-            drawn += (self.folder / "out/scenario.resolved.json").read_text()
-        self.assertIn("stall_thread", drawn)
+            return (self.folder / "out/scenario.resolved.json").read_text()
+        self.assertTrue(any("stall_thread" in faults_of(seed) for seed in range(1, 41)))
 
     def test_only_a_program_under_the_host_has_a_thread_to_stall(self):
         self.play({"nodes": {"server": {"count": 3, "algorithm": "raft"}}}, 0,

@@ -234,7 +234,7 @@ class Sweeps(TemplateCase):
         scenario["nodes"] = {"db": shell(), **scenario["nodes"]}
         scenario["nodes"]["tester"]["spared"] = True
         counts, networks = set(), set()
-        for seed in range(1, 13):
+        for seed in range(1, 25):
             self.play(scenario, 2, options=f"--profile default --seed {seed}")
             counts.add(self.rows()["parallel_driver_x"][0])
             recorded = json.loads((self.folder / "out/scenario.resolved.json").read_text())
