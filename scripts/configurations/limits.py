@@ -24,7 +24,9 @@ EXCLUDED = {
         "nodes.check_determinism", "nodes.environment", "nodes.threads", "nodes.server",
         *(f"nodes.{key}" for key in """files hosts ready roles facts highlight client max_timeout
           consistency vary restart handles_write_errors handles_corruption file_system real_files
-          coverage versions voters join""".split()),
+          coverage versions voters join after runs_once image volumes user search_path
+          working_directory""".split()),
+        "kept_disks",
         "faults.stop.version", "faults.rolling_restart.version"],
     "needs a command, which a detector beside an algorithm does not get": [
         "failure_detector.swim.spares"],
