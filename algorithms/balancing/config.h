@@ -432,10 +432,12 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
           .under("Connections")
           .limits_capacity(),
       field("backlog", &BalancerConfig::backlog,
-            "With max_accepted, the backlog of the listening socket; null: no limit. Linux lets "
+            "The backlog of the listening socket; null: no limit. Linux lets "
             "one more than so many requests wait to be accepted. The clients of further ones "
             "repeat their SYN, at first each second.")
-          .under("Connections"),
+          .under("Connections")
+          .only_if([](auto& c) { return c.max_accepted > 0; },
+                   "without max_accepted, no request waits to be accepted"),
       field("max_pending", &BalancerConfig::max_pending,
             "The most requests that wait in the balancer; more are rejected (Envoy's "
             "max_pending_requests).")

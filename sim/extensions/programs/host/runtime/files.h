@@ -32,8 +32,6 @@ extern Text guest_program;
 extern bool has_image;
 // The last two are empty without an image.
 void start_paths(const char* private_folder, const char* image, const char* working_folder);
-// Differs between all incarnations of nodes that this machine runs. The guest must never see it.
-uint64_t digest_of_private_folder(void);
 // Sets guest_program, which /proc/self/exe leads to.
 void set_program(const Path* path);
 // Both follow the symbolic links of the node and its image, but the second not at the last name.

@@ -103,8 +103,6 @@ static uint64_t with_text(uint64_t digest, const Text* text) {
   return next_random(&digest);
 }
 
-uint64_t digest_of_private_folder(void) { return with_text(0, &private_folder); }
-
 enum { is_visible = 1 << (look_behind_own + 1), flag_bits = look_behind_own + 2 };
 
 static uint64_t digest_of(const Path* path) {
