@@ -9,6 +9,7 @@
 #include "sim/scenario/metrics.h"
 #include "sim/scenario/notes.h"
 #include "sim/scenario/programs.h"
+#include "sim/trials/steady_window.h"
 
 namespace ballast {
 namespace {
@@ -21,13 +22,14 @@ std::uint64_t larger_limit(std::uint64_t given, std::uint64_t usual) {
 
 }  // namespace
 
-bool depends_on_duration(const Requirement& bound) {
+bool is_about_usual_duration(const Requirement& bound, const Scenario& scenario, Duration usual) {
   const Metric& metric = bound.metric;
   const auto only_grows = [&](const ServiceMetric& each) {
     return each.only_grows && each.info.name == metric.figure();
   };
-  return metric.unit == MetricUnit::count || metric.statistic == RequestStatistic::max ||
-         std::ranges::any_of(service_metrics(), only_grows);
+  const bool is_extreme = metric.statistic == RequestStatistic::max ||
+                          std::ranges::any_of(service_metrics(), only_grows);
+  return metric.unit == MetricUnit::count || (is_extreme && *cycle_of(scenario) * 2 <= usual);
 }
 
 void CellPlan::describe() {
@@ -67,7 +69,7 @@ Scenario CellPlan::scenario_of(std::uint64_t seed, RunVariant variant) const {
   of_run.seed = seed;
   if (usual_duration) {
     std::erase_if(of_run.expect->bounds, [&](const Requirement& bound) {
-      return depends_on_duration(bound) != variant.is_as_written;
+      return is_about_usual_duration(bound, scenario, *usual_duration) != variant.is_as_written;
     });
     if (variant.is_as_written) {
       of_run.duration = *usual_duration;

@@ -71,8 +71,9 @@ struct CellSpec {
   friend bool operator==(const CellSpec&, const CellSpec&) = default;
 };
 
-// A bound on a count or an extreme means something else in a longer run.
-bool depends_on_duration(const Requirement& bound);
+// A bound on a count or an extreme is stricter in a longer run, so it is meant for the usual one.
+// But an extreme must meet the recurring faults. REQUIRES a scenario that has a cycle_of().
+bool is_about_usual_duration(const Requirement& bound, const Scenario& scenario, Duration usual);
 
 struct CellPlan {
   CellSpec spec;

@@ -22,10 +22,12 @@ constexpr std::uint64_t sure_requests = 512;
 constexpr std::uint64_t cheap_run_events = 100'000;
 constexpr std::uint64_t max_backlog = 50'000;
 
-// A bound on a count or an extreme is meant for the usual duration, if that meets the faults.
 std::size_t bounds_on_usual_duration(const Scenario& s) {
-  if (!s.expect || *cycle_of(s) * 2 > s.duration) return 0;
-  return static_cast<std::size_t>(std::ranges::count_if(s.expect->bounds, depends_on_duration));
+  if (!s.expect) return 0;
+  const auto is_usual = [&](const Requirement& bound) {
+    return is_about_usual_duration(bound, s, s.duration);
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(s.expect->bounds, is_usual));
 }
 
 bool asks_only_about_usual_duration(const Scenario& s) {

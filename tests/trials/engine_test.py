@@ -205,6 +205,13 @@ def test_the_time_limit_of_a_sweep_covers_the_choice_of_the_duration(folder):
     assert not told["complete"] and not (folder / "out/runs.csv").exists()
 
 
+@pytest.mark.needs("raft")
+def test_a_count_stays_on_the_usual_duration_if_that_may_miss_the_faults(folder):
+    save(folder, {"nodes": {"db": {"count": 3, "algorithm": "raft"}}, "workload": {},
+                  "faults": [{"every": {"exponential": "2s"}, "for": "500ms", "crash": "leader"}]})
+    answer("sweep s.json --seeds 1..3 --require elections<20 --require longest_outage<1h")
+
+
 def test_under_a_time_limit_more_seeds_make_no_run_shorter(folder):
     save(folder)
     lengths = set()
