@@ -38,7 +38,7 @@ install -m 750 /bin/echo own; ./own copied; sed -i s/inh// seven; awk '{ print $
 for file in lock . /bin/sh; do flock $file flock -n $file true; echo $?; done
 """
 BASH_PROBES = 'cat <(echo substituted); read -r a b <<<"1 2"; echo $b; echo x > >(cat); wait $!'
-PYTHON_PROBES = """import os, subprocess, sys, threading, time
+PYTHON_PROBES = """import fcntl, os, socket, subprocess, sys, threading, time
 threading.Thread(target=time.sleep, args=[99], daemon=True).start()
 print(os.system("exit 3"), subprocess.run(["cat"], input=b"x", capture_output=True).stdout)
 child = os.posix_spawn("/bin/sh", ["sh", "-c", "exit 5"], {}, setpgroup=0)
@@ -46,6 +46,12 @@ print(os.getpgid(child) == child, os.waitid(os.P_PID, child, os.WEXITED | os.WNO
 print(os.waitpid(-child, 0)[1])
 try: subprocess.run(["./absent"])
 except OSError as error: print(error.errno)
+sender, receiver = socket.socketpair()
+with open("locked", "w") as file:
+    fcntl.flock(file, fcntl.LOCK_EX)
+    socket.send_fds(sender, [b"x"], [file.fileno()])
+socket.recv_fds(receiver, 1, 1)
+print(subprocess.run(["flock", "-n", "locked", "true"]).returncode, flush=True)
 closed, kept = os.pipe()
 os.set_inheritable(kept, True)
 os.execv("/bin/sh", ["sh", "-c", f"for n in {closed} {kept}; do [ -e /dev/fd/$n ]; echo $?; done"])

@@ -1,5 +1,5 @@
-// Serves flock(). All nodes share the real files of the machine and of an image, with each other
-// and with real programs, so the kernel cannot keep these locks.
+// Serves flock(). The kernel keeps the locks of the node's own files. Those of other files and of
+// folders lie here, because the node may share the real ones with other nodes and real programs.
 #include <sys/file.h>
 
 #include "sim/extensions/programs/host/runtime/handlers.h"
@@ -34,7 +34,14 @@ static bool is_excluded(Lock wanted) {
   return false;
 }
 
+static long lock_own(int descriptor, int operation) {
+  const long result = KERNEL(flock, descriptor, operation | LOCK_NB);
+  has_changed |= result == 0;
+  return result == -EAGAIN && (operation & LOCK_NB) == 0 ? poll_for(never, 0) : result;
+}
+
 long do_flock(int descriptor, int operation) {
+  if (is_private_file(descriptor)) return lock_own(descriptor, operation);
   const int mode = operation & ~LOCK_NB;
   if (mode != LOCK_SH && mode != LOCK_EX && mode != LOCK_UN) return -EINVAL;
   struct stat status;
