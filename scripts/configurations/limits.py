@@ -32,8 +32,8 @@ EXCLUDED = {
         "failure_detector.swim.spares"],
     "belongs to the file or to this script": [
         "$schema", "description", "caveats", "monitor.rule_files.*",
-        "budget.megabytes", "budget.duration_events", "has_random_faults", "has_fixed_keys",
-        "network.round_trips", "network.topology.routers.graphml"],
+        "budget.megabytes", "budget.work", "budget.duration_events", "has_random_faults",
+        "has_fixed_keys", "network.round_trips", "network.topology.routers.graphml"],
     "no built-in store has lists; tests/run/no_facts_test.py sweeps them": [
         "workload.operations.append", "workload.script.append"],
     "needs a zone for every node; tests/scenario/geography_test.py sweeps it": [
