@@ -40,6 +40,16 @@ def ask(path):
     return answer.partition("\n\n")[2] if answer.endswith(".") else None
 
 
+def path_from(peer):
+    """A request may arrive in pieces, or end early."""
+    request = b""
+    while b"\r\n\r\n" not in request:
+        if not (piece := peer.recv(999)):
+            raise ConnectionError
+        request += piece
+    return request.decode().split()[1]
+
+
 def serve(handle, when_idle=lambda: None):
     own = socket.create_server(("", 80))
     own.settimeout(0.25)
@@ -47,7 +57,7 @@ def serve(handle, when_idle=lambda: None):
         try:
             with own.accept()[0] as peer:
                 peer.settimeout(0.1)
-                body = handle(*peer.recv(999).decode().split()[1].split("/")[1:])
+                body = handle(*path_from(peer).split("/")[1:])
                 peer.sendall(f"HTTP/1.0 200 OK\r\n\r\n{body}.".encode())
         except (OSError, IndexError):
             pass
