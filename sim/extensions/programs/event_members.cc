@@ -28,7 +28,8 @@ void write_request(JsonWriter& w, const Request& request) {
   if (command.operation == Operation::work) w.member("work", command.work);
   if (command.operation == Operation::administer) {
     constexpr auto commands = enumerators(Administration{});
-    w.member("command", commands[command.key % commands.size()]);  // the key may be corrupted
+    // A fault may have corrupted the key, so it may lie beyond the last command.
+    w.member("command", commands[command.key % commands.size()]);
   }
 }
 
