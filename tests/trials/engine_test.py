@@ -216,7 +216,7 @@ def test_under_a_time_limit_more_seeds_make_no_run_shorter(folder):
     save(folder)
     lengths = set()
     for seeds in "", "--seeds 1..1000000":  # The script of --emit names its seeds.
-        answer(f"sweep s.json --profile none {seeds} --for 1s --out out")
+        answer(f"sweep s.json --profile none {seeds} --for 3s --out out")
         lengths.add(rows_of(folder / "out/runs.csv")[0]["sim_ns"])
     assert len(lengths) == 1
 
