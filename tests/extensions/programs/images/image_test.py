@@ -188,6 +188,14 @@ def test_a_lock_on_a_file_of_the_image_excludes_the_processes_of_its_own_node():
     assert [round(time) for time, _ in timed_log(2)] == [1, 1, 2, 2, 3, 3, 4, 4]
 
 
+@pytest.mark.parametrize("steps", ["flock 8; exec 9>/lock", "exec 9>/lock; flock 8"])
+def test_a_lock_on_both_sides_of_the_first_write_is_not_simulated(steps):
+    image({"lock": ""})
+    text = f"echo begins; sleep 1; exec 8</lock; {steps}; flock -n 9 && echo both"
+    play({"app": script(text)}, code=2)
+    assert log() == ["begins"]
+
+
 def test_a_reader_of_a_file_in_a_volume_sees_later_writes():
     image({"data/f": "1\n"})
     play({"app": script("exec 3</data/f; echo 2 >>/data/f; cat <&3", volumes=["/data"])})

@@ -143,6 +143,7 @@ long take_over(Path* path) {
   }
   if (error != 0) return error;
   note_new(path, 0);
+  note_copy_for_locks(path->image_file);
   forget_image_file(path);
   return 0;
 }

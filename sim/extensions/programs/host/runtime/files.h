@@ -103,6 +103,8 @@ long sync_file(int descriptor, long result);
 void start_locks(void);
 // Ends the lock of flock() that a descriptor with these Descriptor::holders has, if any.
 void drop_lock(const int* holders);
+// The node has replaced this file of its image by a private copy.
+void note_copy_for_locks(long image_file);
 
 // --- mounts.c ------------------------------------------------------------------------------------
 

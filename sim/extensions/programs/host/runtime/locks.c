@@ -7,13 +7,15 @@
 typedef struct {
   dev_t device;
   ino_t inode;
-  int mode;  // This is LOCK_SH, LOCK_EX, or 0 for none.
+  int mode;         // This is LOCK_SH, LOCK_EX, or 0 for none.
+  long image_file;  // See Path.
 } Lock;
 
 // As on Linux, a lock belongs to all copies of a descriptor. So the places follow Shared::holders.
 static struct __attribute__((aligned(page_size))) {
   int count;  // the places that were ever used
   Lock all[COUNT(shared.holders)];
+  bool is_copied[1 << 20];  // The index is the number of an image's file.
 } locks;
 
 void start_locks(void) { share_among_processes(&locks, sizeof locks); }
@@ -23,6 +25,18 @@ void drop_lock(const int* holders) {
   if (place >= locks.count || locks.all[place].mode == 0) return;
   locks.all[place].mode = 0;
   has_changed = true;
+}
+
+// In a container, one lock covers an image's file and its copy. Here these are two files.
+static void refuse_split_lock(void) {
+  refuse("it uses flock() on a file of its image while another descriptor writes that file", "");
+}
+
+void note_copy_for_locks(long image_file) {
+  locks.is_copied[image_file % COUNT(locks.is_copied)] = true;
+  for (const Lock* each = locks.all; each < locks.all + locks.count; ++each) {
+    if (each->mode != 0 && each->image_file == image_file) refuse_split_lock();
+  }
 }
 
 static bool is_excluded(Lock wanted) {
@@ -49,7 +63,8 @@ long do_flock(int descriptor, int operation) {
   if (error != 0 || !kind_of(descriptor)->is_file) return error;
   drop_lock(descriptors[descriptor].holders);
   if (mode == LOCK_UN) return 0;
-  const Lock wanted = {status.st_dev, status.st_ino, mode};
+  const Lock wanted = {status.st_dev, status.st_ino, mode, descriptors[descriptor].image_file};
+  if (locks.is_copied[wanted.image_file % COUNT(locks.is_copied)]) refuse_split_lock();
   if (is_excluded(wanted)) return operation & LOCK_NB ? -EAGAIN : poll_for(never, 0);
   const int place = (int)(descriptors[descriptor].holders - shared.holders);
   locks.all[place] = wanted;
