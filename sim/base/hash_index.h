@@ -31,6 +31,12 @@ class HashIndex {
     gone.listed = false;
   }
 
+  // Gives an element another number. REQUIRES a lower one that is not in the index.
+  void renumber(std::uint32_t element, std::uint32_t to) {
+    remove(element);
+    link(to, links_[element].hash);
+  }
+
   // Returns an element with this hash for which matches(element) is true, or `none`.
   template <class Matches>
   std::uint32_t find(std::uint64_t hash, Matches matches) const {

@@ -36,9 +36,8 @@ class HashMap {
     std::optional<Value> taken = std::move(elements_[at].second);
     index_.remove(at);
     if (const auto last = static_cast<std::uint32_t>(elements_.size() - 1); at != last) {
-      index_.remove(last);
+      index_.renumber(last, at);
       elements_[at] = std::move(elements_[last]);
-      index_.add(at, digest(elements_[at].first));
     }
     elements_.pop_back();
     return taken;

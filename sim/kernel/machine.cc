@@ -58,7 +58,7 @@ void Machine::reseed(std::uint64_t seed) {
 }
 
 void Machine::count_goals(std::uint64_t reached_bits) {
-  goals_reached.resize(max_goals);
+  if (goals_reached.empty()) goals_reached.resize(max_goals);
   for (; reached_bits != 0; reached_bits &= reached_bits - 1)
     ++goals_reached[static_cast<std::size_t>(std::countr_zero(reached_bits))];
 }

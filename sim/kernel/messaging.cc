@@ -29,6 +29,43 @@ ConnectionError Messaging::error_about(Pools& pools, PayloadRef payload) {
   for (const Outgoing& error : errors) send([&] { return context; }, from, error, cause, {});
 }
 
+void Messaging::send_datagram(const EventContext& context, NodeId from, Outgoing outgoing,
+                              std::uint64_t message, Time leaves, EventId step,
+                              std::string_view state) {
+  AnyPool& pool = context.pools[outgoing.payload];
+  const bool impaired = network_.may_meet_conditions(from, outgoing.to);
+  const std::uint64_t bytes =
+      impaired ? message_bytes(context.pools, context.machines, outgoing.payload) : 0;
+  Delivery delivery = network_.send(from, outgoing.to, leaves, bytes);
+  if (delivery.arrivals > 1 && delivers_requests_once_) {
+    NodeId client = request_of(context.pools, outgoing.payload).client;
+    if (!client) client = pool.relayed_request(outgoing.payload.slot).client;
+    if (client && client.value <= context.machines.size() && context.machine(client).is_client)
+      delivery.arrivals = 1;
+  }
+  if (delivery.acted != 0) context.counters.count_conditions(delivery.acted);
+  if (!overrides_.empty()) {
+    overrides_.change(from, outgoing.to, pool.message_name(outgoing.payload.slot), leaves,
+                      delivery);
+  }
+  if (context.watched(OccurrenceKind::sent))
+    show_sent(context, from, outgoing, message, delivery, step, state);
+  if (delivery.arrivals == 0) {
+    drop(context, from, outgoing.to, outgoing.payload, message, delivery.reason,
+         context.last_event());
+    return;
+  }
+  SIM_ASSERT(delivery.arrivals <= Delivery::most, "the copies of a message are limited");
+  if (delivery.damage != 0) corrupt(context, from, outgoing, message, delivery.damage);
+  if (delivery.arrivals > 1) {
+    ++context.counters.duplicated;
+    pool.retain(outgoing.payload.slot, delivery.arrivals - 1u);
+  }
+  for (std::size_t copy = 0; copy < delivery.arrivals; ++copy) {
+    schedule_delivery(context, from, outgoing, message, delivery.at[copy]);
+  }
+}
+
 void Messaging::drop(const EventContext& context, NodeId from, NodeId to, PayloadRef payload,
                      std::uint64_t message, DropReason reason, EventId cause) {
   ++context.counters.dropped[static_cast<std::size_t>(reason)];

@@ -50,7 +50,7 @@ class Messaging {
   // `lend_context()` returns the EventContext.
   template <class LendContext>
   [[gnu::always_inline]] inline void send(LendContext lend_context, NodeId from, Outgoing outgoing,
-                                          EventId step, std::string_view state);
+                                          EventId step, const std::string& state);
   // Reports that a copy of a message will not arrive, and releases its reference.
   static void drop(const EventContext& context, NodeId from, NodeId to, PayloadRef payload,
                    std::uint64_t message, DropReason reason, EventId cause);
@@ -105,6 +105,9 @@ class Messaging {
                                std::string_view state);
   inline void schedule_delivery(const EventContext& context, NodeId from, Outgoing outgoing,
                                 std::uint64_t message, Time arrival);
+  // Takes a datagram that may be lost, damaged or repeated. It `leaves` its NIC at that time.
+  void send_datagram(const EventContext& context, NodeId from, Outgoing outgoing,
+                     std::uint64_t message, Time leaves, EventId step, std::string_view state);
   void write_to_tcp(const EventContext& context, NodeId from, Outgoing outgoing,
                     std::uint64_t message, EventId step, std::string_view state);
   static void corrupt(const EventContext& context, NodeId from, Outgoing& outgoing,
@@ -131,57 +134,24 @@ class Messaging {
 template <class LendContext>
 [[gnu::always_inline]] inline void Messaging::send(LendContext lend_context, NodeId from,
                                                    Outgoing outgoing, EventId step,
-                                                   std::string_view state) {
+                                                   const std::string& state) {
   const EventContext context = lend_context();
   const std::uint64_t message = next_message_++;
-  AnyPool& pool = context.pools[outgoing.payload];
   ++context.counters.sent;
   ++context.machine(from).messages_sent;
-  const std::uint64_t content = pool.digest(outgoing.payload.slot);
+  const std::uint64_t content = context.pools[outgoing.payload].digest(outgoing.payload.slot);
   context.fingerprint.fold(outgoing.to.value);
   context.fingerprint.fold(content);
   if (tcp_.joins(from, outgoing.to) && outgoing.connection != connectionless)
     return write_to_tcp(out_of_line(lend_context), from, outgoing, message, step, state);
   const Time leaves = has_nics_ ? pass_nic(context, from, outgoing, message) : context.now();
-  // The fast path builds no Delivery, so it serves neither overrides nor observers.
-  if (overrides_.empty() && !context.watched(OccurrenceKind::sent)) {
-    if (const std::optional<Time> arrival = network_.try_send_fast(from, outgoing.to, leaves)) {
-      schedule_delivery(context, from, outgoing, message, *arrival);
-      return;
-    }
-  }
-  const bool impaired = network_.may_meet_conditions(from, outgoing.to);
-  const std::uint64_t bytes =
-      impaired ? message_bytes(context.pools, context.machines, outgoing.payload) : 0;
-  Delivery delivery = network_.send(from, outgoing.to, leaves, bytes);
-  if (delivery.arrivals > 1 && delivers_requests_once_) {
-    NodeId client = request_of(context.pools, outgoing.payload).client;
-    if (!client) client = pool.relayed_request(outgoing.payload.slot).client;
-    if (client && client.value <= context.machines.size() && context.machine(client).is_client)
-      delivery.arrivals = 1;
-  }
-  if (delivery.acted != 0) context.counters.count_conditions(delivery.acted);
-  if (!overrides_.empty()) {
-    overrides_.change(from, outgoing.to, pool.message_name(outgoing.payload.slot), leaves,
-                      delivery);
-  }
-  if (context.watched(OccurrenceKind::sent))
-    show_sent(context, from, outgoing, message, delivery, step, state);
-  if (delivery.arrivals == 0) {
-    drop(out_of_line(lend_context), from, outgoing.to, outgoing.payload, message, delivery.reason,
-         context.last_event());
-    return;
-  }
-  SIM_ASSERT(delivery.arrivals <= Delivery::most, "the copies of a message are limited");
-  if (delivery.damage != 0)
-    corrupt(out_of_line(lend_context), from, outgoing, message, delivery.damage);
-  if (delivery.arrivals > 1) {
-    ++context.counters.duplicated;
-    pool.retain(outgoing.payload.slot, delivery.arrivals - 1u);
-  }
-  for (std::size_t copy = 0; copy < delivery.arrivals; ++copy) {
-    schedule_delivery(context, from, outgoing, message, delivery.at[copy]);
-  }
+  const std::optional<Time> arrival =
+      overrides_.empty() ? network_.try_send_fast(from, outgoing.to, leaves) : std::nullopt;
+  if (!arrival)
+    return send_datagram(out_of_line(lend_context), from, outgoing, message, leaves, step, state);
+  if (context.watched(OccurrenceKind::sent)) [[unlikely]]
+    show_sent(context, from, outgoing, message, {.arrivals = 1, .at = {*arrival}}, step, state);
+  schedule_delivery(context, from, outgoing, message, *arrival);
 }
 
 [[gnu::always_inline]] inline void Messaging::show_sent(const EventContext& context, NodeId from,

@@ -227,7 +227,7 @@ class Network {
   std::uint64_t index(NodeId from, NodeId to) const {
     return static_cast<std::uint64_t>(from.value - 1) * nodes_ + (to.value - 1);
   }
-  Link& link(NodeId from, NodeId to) { return links_[index(from, to)]; }
+  [[gnu::always_inline]] Link& link(NodeId from, NodeId to) { return links_[index(from, to)]; }
   const Link& link(NodeId from, NodeId to) const { return links_[index(from, to)]; }
   [[gnu::always_inline]] Link& current_link(NodeId from, NodeId to) {
     Link& used = link(from, to);

@@ -36,6 +36,14 @@ bool take_for_process(Machine& node, std::uint32_t slot, Scheduler& scheduler,
 
 }  // namespace
 
+// Releases facts before messages, so that checkers know the facts before a receiver acts on them.
+[[gnu::always_inline]] inline void World::release(NodeId id, const Effects& effects, EventId step,
+                                                  const std::string& state_after) {
+  if (!effects.facts.empty()) publish_facts(id, effects.facts, step, state_after);
+  if (!effects.sends.empty()) send_messages(id, effects, step, state_after);
+  if (effects.exits) schedule_exit(id, step);
+}
+
 // --- Events --------------------------------------------------------------------------------------
 
 bool World::step(Time limit) try {
@@ -107,10 +115,8 @@ bool World::step(Time limit) try {
 
 // Returns whether an event was executed.
 [[gnu::always_inline]] inline bool World::execute(std::uint32_t slot, bool has_waited) {
-  // Copy field by field to avoid a store-forwarding stall.
-  const Event& queued = scheduler_.event(slot);
-  const Event event{queued.kind,    queued.node,   queued.from,  queued.incarnation,
-                    queued.payload, queued.number, queued.cause, queued.connection};
+  // A new event may take its place once it is released.
+  const Event& event = scheduler_.event(slot);
   Machine& node = at(event.node);
   switch (event.kind) {
     case Kind::deliver: {
@@ -129,8 +135,8 @@ bool World::step(Time limit) try {
         if (!event.incarnation) scheduler_.event(slot).incarnation = node.incarnation();
         return false;
       }
-      scheduler_.release(slot);
       deliver(event, arrival);
+      scheduler_.release(slot);
       break;
     }
     case Kind::flushed:
@@ -148,16 +154,16 @@ bool World::step(Time limit) try {
         return false;
       }
       scheduler_.release(slot);
-      flush_completed(event);
+      flush_completed(node.id);
       break;
     case Kind::finished:
       if (!take_for_process(node, slot, scheduler_, /*waits_if_paused=*/true)) return false;
-      write_ahead(node, event.node, resume_step(node, event.node));
+      write_ahead(node, node.id, resume_step(node, node.id));
       break;
     case Kind::restart:
       scheduler_.release(slot);
       if (!node.awaits_restart(event.incarnation)) return false;
-      restart(event.node);
+      restart(node.id);
       break;
     case Kind::sigterm:
     case Kind::exit:
@@ -237,20 +243,20 @@ bool World::step(Time limit) try {
 
 // Releases the oldest waiting effects. Each step that a flush covers has an event of its own, so
 // that a crash can fall between any two.
-void World::flush_completed(const Event& event) {
-  announce(OccurrenceKind::flushed, event.node);
-  Machine& node = at(event.node);
+void World::flush_completed(NodeId id) {
+  announce(OccurrenceKind::flushed, id);
+  Machine& node = at(id);
   const std::uint32_t slot = node.take_flushed();
   HeldStep& held = held_steps_[slot];
   node.disk.report_durable(journal_of(node), held.journal_size,
                            node.conditions.holds<condition::LyingFlush>());
-  begin_event(OccurrenceKind::flushed, event.node, held.journal_size);
+  begin_event(OccurrenceKind::flushed, id, held.journal_size);
   if (watched(OccurrenceKind::flushed)) {
-    Occurrence seen = occurrence(OccurrenceKind::flushed, event.node, held.step);
+    Occurrence seen = occurrence(OccurrenceKind::flushed, id, held.step);
     seen.state = held.state;
     show(seen);
   }
-  release(event.node, held.effects, held.step, held.state);
+  release(id, held.effects, held.step, held.state);
   held.effects.clear();
   held_steps_.release(slot);
   if (node.continue_flush(held_steps_, scheduler_)) return;
@@ -362,7 +368,7 @@ void World::report_write_error(Machine& node, NodeId id, EventId step) {
   if (effects_.broken_rule) {
     if (!effects_.broken_rule->promise.empty()) {
       effects_.facts.swap(effects_.facts_ahead);
-      publish_facts(id, effects_, effects_.facts.size(), step, {});
+      publish_facts(id, effects_.facts, step, {});
     }
     discard(effects_);
     node.disk.abandon(effects_);
@@ -461,9 +467,8 @@ HeldStep& World::hold_for_flush(Machine& node, EventId step) {
   return held;
 }
 
-// Releases facts before messages, so that checkers know the facts before a receiver acts on them.
-void World::release(NodeId id, const Effects& effects, EventId step, std::string_view state_after) {
-  if (!effects.facts.empty()) publish_facts(id, effects, effects.facts.size(), step, state_after);
+void World::send_messages(NodeId id, const Effects& effects, EventId step,
+                          const std::string& state_after) {
   if (interceptor_) {
     for (const Outgoing& outgoing : effects.sends) {
       if (outgoing.payload.type == Pools::answer_type)
@@ -472,7 +477,6 @@ void World::release(NodeId id, const Effects& effects, EventId step, std::string
   }
   for (const Outgoing& outgoing : effects.sends)
     messaging_.send([this] { return event_context(); }, id, outgoing, step, state_after);
-  if (effects.exits) schedule_exit(id, step);
 }
 
 void World::answer_intercepted(const Event& event) {
@@ -485,13 +489,11 @@ void World::answer_intercepted(const Event& event) {
   release(event.node, effects_, last_event(), {});
 }
 
-// Publishes the first `facts` facts of a step.
-void World::publish_facts(NodeId id, const Effects& effects, std::size_t facts, EventId step,
-                          std::string_view state_after) {
-  SIM_ASSERT(facts <= effects.facts.size(), "a step publishes only its own facts");
-  counters_.facts += facts;
-  for (std::size_t i = 0; i < facts; ++i) fold(fingerprint_, effects.facts[i]);
-  if (facts == 0 || !watched(OccurrenceKind::stated)) return;
+void World::publish_facts(NodeId id, std::span<const Fact> facts, EventId step,
+                          const std::string& state_after) {
+  counters_.facts += facts.size();
+  for (const Fact& each : facts) fold(fingerprint_, each);
+  if (facts.empty() || !watched(OccurrenceKind::stated)) return;
   Occurrence& seen = attached_.stated;
   seen.event = last_event();
   seen.cause = step;
@@ -499,8 +501,8 @@ void World::publish_facts(NodeId id, const Effects& effects, std::size_t facts, 
   seen.node = id;
   seen.incarnation = at(id).incarnation();
   seen.state = state_after;
-  for (std::size_t i = 0; i < facts; ++i) {
-    seen.fact = &effects.facts[i];
+  for (const Fact& each : facts) {
+    seen.fact = &each;
     show(seen);
   }
 }

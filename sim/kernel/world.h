@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -186,7 +187,7 @@ class World {
   std::uint64_t fingerprint() const { return fingerprint_.value(); }
   std::uint64_t seed() const { return seed_; }
 
-  std::uint32_t node_count() const { return static_cast<std::uint32_t>(machines_.size()); }
+  std::uint32_t node_count() const { return node_count_; }
   const Machine& machine(NodeId node) const { return machines_[node.value - 1]; }
   const std::string& name(NodeId node) const { return machine(node).name; }
   const Process& process(NodeId node) const { return *machine(node).process; }
@@ -268,7 +269,7 @@ class World {
   inline void deliver(const Event& event, Arrival arrival);
   void answer_intercepted(const Event& event);
   bool dispatch(NodeId id, std::uint64_t sequence);
-  inline void flush_completed(const Event& event);
+  inline void flush_completed(NodeId id);
   void start(NodeId id);
   bool continue_stop(std::uint32_t slot);
   void post_payload(NodeId id, PayloadRef payload);
@@ -315,9 +316,12 @@ class World {
   void write(Machine& node, NodeId id, EventId step);
   void release_ahead(NodeId id, EventId step);
   HeldStep& hold_for_flush(Machine& node, EventId step);
-  void release(NodeId id, const Effects& effects, EventId step, std::string_view state_after);
-  void publish_facts(NodeId id, const Effects& effects, std::size_t facts, EventId step,
-                     std::string_view state_after);
+  inline void release(NodeId id, const Effects& effects, EventId step,
+                      const std::string& state_after);
+  void send_messages(NodeId id, const Effects& effects, EventId step,
+                     const std::string& state_after);
+  void publish_facts(NodeId id, std::span<const Fact> facts, EventId step,
+                     const std::string& state_after);
   void discard(const Effects& effects) { discard_messages(effects, pools_); }
 
   // --- The observer ---
@@ -335,6 +339,7 @@ class World {
   NodeId last_node_;
   std::uint64_t next_condition_ = 1;
   std::vector<Machine> machines_;
+  std::uint32_t node_count_ = 0;  // Each step reads this, and the size of a vector is a division.
   // Nodes share these lists. The first is empty, for nodes that set_members() has not named.
   std::vector<std::vector<NodeId>> member_lists_{{}};
   Timers timers_;

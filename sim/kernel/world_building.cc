@@ -19,6 +19,7 @@ NodeId World::add_node(NodeSettings settings, std::unique_ptr<Process> process) 
   if (settings.nic.bandwidth) messaging_.use_nics();
   timers_.add_node(id, process->timer_count(), seed_);
   machines_.emplace_back(id, std::move(settings), std::move(process), seed_);
+  ++node_count_;
   return id;
 }
 

@@ -67,13 +67,10 @@ void World::refuse(Machine& node, NodeId id, const Event& event, StepContext& co
 // A fact says what the handler has seen and done, and checks compare its time with the clocks that
 // the handler read. So facts wait only for records, as they do without a CPU.
 void World::publish_facts_early(Machine& node, NodeId id, EventId step) {
-  if (!effects_.facts_ahead.empty()) {
-    Effects early;
-    std::swap(early.facts, effects_.facts_ahead);
-    publish_facts(id, early, early.facts.size(), step, state_);
-  }
+  publish_facts(id, effects_.facts_ahead, step, state_);
+  effects_.facts_ahead.clear();
   if (effects_.records == 0 && !node.must_hold_facts()) {
-    publish_facts(id, effects_, effects_.facts.size(), step, state_);
+    publish_facts(id, effects_.facts, step, state_);
     effects_.facts.clear();
   }
 }

@@ -20,7 +20,8 @@ void World::publish_surviving_facts(Machine& node, NodeId id) {
     const std::uint64_t kept = std::min(node.disk.durable() - before, written);
     const std::size_t facts =
         kept == written ? held.effects.facts.size() : held.effects.facts_before[kept];
-    publish_facts(id, held.effects, facts, held.step, held.state);
+    SIM_ASSERT(facts <= held.effects.facts.size(), "a step publishes only its own facts");
+    publish_facts(id, std::span(held.effects.facts).first(facts), held.step, held.state);
   }
 }
 

@@ -6,8 +6,9 @@ namespace ballast {
 namespace {
 
 template <class Payload>
-void send_with_path(StepContext& context, std::uint32_t type, NodeId to, const Payload& payload,
-                    ReturnPath path, std::vector<Outgoing>& way) {
+[[gnu::always_inline]] inline void send_with_path(StepContext& context, std::uint32_t type,
+                                                  NodeId to, const Payload& payload,
+                                                  ReturnPath path, std::vector<Outgoing>& way) {
   enforce(to && to.value <= context.node_count, receiver_exists);
   Pool<Payload>& pool = context.pools->typed<Payload>(type);
   const std::uint32_t slot = pool.put(payload, 1);
@@ -19,7 +20,8 @@ void send_with_path(StepContext& context, std::uint32_t type, NodeId to, const P
 
 void StepContext::forward(NodeId to, const Request& request) {
   send_with_path(*this, Pools::request_type, to, request, {}, effects->sends);
-  if (proxy_calls != nullptr && proxy_calls->is_used()) proxy_calls->forward(request.id, self, to);
+  if (proxy_calls != nullptr && proxy_calls->is_behind_proxy(self))
+    proxy_calls->forward(request.id, self, to);
 }
 
 CallId StepContext::proxy(NodeId to, const Request& request, Ticket ticket, ConnectionId over) {
@@ -31,14 +33,15 @@ CallId StepContext::proxy(NodeId to, const Request& request, Ticket ticket, Conn
 }
 
 void StepContext::reply(const Answer& answer, ReturnPath to, std::vector<Outgoing>& way) {
-  if (to.proxy) return send_with_path(*this, Pools::answer_type, to.proxy, answer, to, way);
-  if (!answer.request.client) return answer_operator(answer.request, answer.response.outcome, {});
-  if (proxy_calls != nullptr && proxy_calls->is_used()) {
+  if (!to.proxy && !answer.request.client)
+    return answer_operator(answer.request, answer.response.outcome, {});
+  if (!to.proxy && proxy_calls != nullptr && proxy_calls->is_behind_proxy(self)) {
     const auto& receivers = proxy_calls->receivers(answer.request, self, answer.response.outcome);
     for (const ReturnPath& each : receivers) reply(answer, each, way);
     if (!receivers.empty()) return;
   }
-  send_with_path(*this, Pools::answer_type, answer.request.client, answer, {}, way);
+  send_with_path(*this, Pools::answer_type, to.proxy ? to.proxy : answer.request.client, answer,
+                 to.proxy ? to : ReturnPath{}, way);
 }
 
 void StepContext::answer_operator(const RequestId& request, Outcome outcome,

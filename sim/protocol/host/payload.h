@@ -27,27 +27,34 @@ struct PayloadRef {
   std::uint32_t slot = 0;
 };
 
-// The type-erased interface of a pool.
+// The part of a pool that does not depend on the type of its messages.
 class AnyPool {
  public:
   virtual ~AnyPool() = default;
   virtual std::unique_ptr<AnyPool> clone() const = 0;
   virtual std::type_index message_type() const = 0;
 
-  virtual void retain(std::uint32_t slot, std::uint32_t more) = 0;
-  virtual void release(std::uint32_t slot) = 0;
+  void retain(std::uint32_t slot, std::uint32_t more) { headers_[slot].references += more; }
+  void release(std::uint32_t slot) {
+    Header& header = headers_[slot];
+    SIM_ASSERT(header.references > 0, "a message is released once for each time it was sent");
+    if (--header.references > 0) return;
+    bytes_ -= header.bytes;
+    headers_.release(slot);
+  }
 
   // Stores an unreferenced copy of the message with one field changed; see corrupt.h. Returns
   // nothing if no field can change.
   virtual std::optional<std::uint32_t> put_damaged(std::uint32_t slot, std::uint64_t word) = 0;
 
-  virtual std::uint64_t digest(std::uint32_t slot) const = 0;
+  std::uint64_t digest(std::uint32_t slot) const { return headers_[slot].digest; }
   // The size of one message, as counted by bytes().
-  virtual std::uint64_t bytes_of(std::uint32_t slot) const = 0;
+  std::uint64_t bytes_of(std::uint32_t slot) const { return headers_[slot].bytes; }
   // The client values in one message; see Command::carries_value().
-  virtual std::uint64_t values_in(std::uint32_t slot) const = 0;
+  std::uint64_t values_in(std::uint32_t slot) const { return headers_[slot].values; }
   // See Step::send_padded().
-  virtual std::uint32_t padding_of(std::uint32_t slot) const = 0;
+  std::uint32_t padding_of(std::uint32_t slot) const { return headers_[slot].padding; }
+  void pad(std::uint32_t slot, std::uint32_t bytes) { headers_[slot].padding = bytes; }
   // The name of the message ("RequestVote") and its fields, for traces.
   virtual std::string_view message_name(std::uint32_t slot) const = 0;
   virtual void write_members(std::uint32_t slot, JsonWriter& w) const = 0;
@@ -55,10 +62,35 @@ class AnyPool {
   // relayed_request(). Links do not duplicate such a message if they would not duplicate the
   // request.
   virtual RequestId relayed_request(std::uint32_t slot) const = 0;
-  virtual std::size_t in_use() const = 0;
+  std::size_t in_use() const { return headers_.in_use(); }
   // The size of all messages in use, in bytes of a fixed-width encoding: 8 for each word of their
   // descriptions, the same on every machine.
-  virtual std::uint64_t bytes() const = 0;
+  std::uint64_t bytes() const { return bytes_; }
+
+ protected:
+  // Returns the slot for a new message with this content.
+  [[gnu::always_inline]] std::uint32_t add(const Fingerprint& content, std::uint32_t references) {
+    const std::uint32_t slot = headers_.acquire();
+    const auto bytes = static_cast<std::uint32_t>(content.words() * 8);
+    headers_[slot] = {.digest = content.value(),
+                      .bytes = bytes,
+                      .references = references,
+                      .values = static_cast<std::uint32_t>(content.values())};
+    bytes_ += bytes;
+    return slot;
+  }
+
+ private:
+  struct Header {
+    std::uint64_t digest = 0;
+    std::uint32_t bytes = 0;
+    std::uint32_t padding = 0;
+    std::uint32_t references = 0;
+    std::uint32_t values = 0;
+  };
+
+  Slab<Header> headers_;
+  std::uint64_t bytes_ = 0;
 };
 
 namespace detail {
@@ -94,17 +126,17 @@ class Pool final : public AnyPool {
   // alternative of a variant is accepted too, and is hashed like the variant.
   template <class M = Message>
   [[gnu::always_inline]] std::uint32_t put(M message, std::uint32_t references = 0) {
-    const std::uint32_t slot = cells_.acquire();
-    Cell& cell = cells_[slot];
     Fingerprint content;
     if constexpr (!std::is_same_v<M, Message>) content.fold(index_in<M, Message>);
     fold(content, message);
+    const std::uint32_t slot = add(content, references);
+    if (slot == cells_.in_use()) cells_.acquire();
+    Cell& cell = cells_[slot];
     if constexpr (std::is_same_v<M, Message>) {
       store(cell, std::move(message));
     } else {
       store(cell, std::in_place_index<index_in<M, Message>>, std::move(message));
     }
-    account_for(cell, content, references);
     cell.path = {};
     return slot;
   }
@@ -125,33 +157,13 @@ class Pool final : public AnyPool {
     return std::unique_ptr<AnyPool>(new Pool(*this));
   }
   std::type_index message_type() const override { return typeid(Message); }
-  void retain(std::uint32_t slot, std::uint32_t more) override { cells_[slot].references += more; }
-  void release(std::uint32_t slot) override {
-    Cell& cell = cells_[slot];
-    SIM_ASSERT(cell.references > 0, "a message is released once for each time it was sent");
-    if (--cell.references > 0) return;
-    bytes_ -= cell.bytes;
-    cells_.release(slot);
-  }
   std::optional<std::uint32_t> put_damaged(std::uint32_t slot, std::uint64_t word) override {
-    const std::uint32_t copy = cells_.acquire();
-    Cell& cell = cells_[copy];
-    store(cell, (*this)[slot]);
-    if (!corrupt_message(cell.message, word)) {
-      cells_.release(copy);
-      return std::nullopt;
-    }
-    Fingerprint content;
-    fold(content, cell.message);
-    account_for(cell, content, 0);
-    cell.path = cells_[slot].path;
+    Message damaged = (*this)[slot];
+    if (!corrupt_message(damaged, word)) return std::nullopt;
+    const std::uint32_t copy = put(std::move(damaged));
+    cells_[copy].path = cells_[slot].path;
     return copy;
   }
-  std::uint64_t digest(std::uint32_t slot) const override { return cells_[slot].digest; }
-  std::uint64_t bytes_of(std::uint32_t slot) const override { return cells_[slot].bytes; }
-  std::uint64_t values_in(std::uint32_t slot) const override { return cells_[slot].values; }
-  std::uint32_t padding_of(std::uint32_t slot) const override { return cells_[slot].padding; }
-  void pad(std::uint32_t slot, std::uint32_t bytes) { cells_[slot].padding = bytes; }
   std::string_view message_name(std::uint32_t slot) const override {
     return detail::payload_name(cells_[slot].message);
   }
@@ -161,18 +173,11 @@ class Pool final : public AnyPool {
   RequestId relayed_request(std::uint32_t slot) const override {
     return detail::relayed_request(cells_[slot].message);
   }
-  std::size_t in_use() const override { return cells_.in_use(); }
-  std::uint64_t bytes() const override { return bytes_; }
 
  private:
   struct NoPath {};
   struct Cell {
     Message message;
-    std::uint64_t digest = 0;
-    std::uint32_t bytes = 0;
-    std::uint32_t padding = 0;
-    std::uint32_t references = 0;
-    std::uint32_t values = 0;
     [[no_unique_address]] std::conditional_t<has_path, ReturnPath, NoPath> path;
   };
   // Constructs the message in place. The constructor of a user's message may throw.
@@ -186,18 +191,8 @@ class Pool final : public AnyPool {
       throw;
     }
   }
-  [[gnu::always_inline]] void account_for(Cell& cell, const Fingerprint& content,
-                                          std::uint32_t references) {
-    cell.digest = content.value();
-    cell.bytes = static_cast<std::uint32_t>(content.words() * 8);
-    cell.padding = 0;
-    cell.references = references;
-    cell.values = static_cast<std::uint32_t>(content.values());
-    bytes_ += cell.bytes;
-  }
 
-  Slab<Cell> cells_;
-  std::uint64_t bytes_ = 0;
+  Slab<Cell> cells_;  // There is one for each slot that was ever used, and none is released.
 };
 
 // All pools of a world, by type number. Requests and answers come first: every world has them.
@@ -234,6 +229,9 @@ class Pools {
     return static_cast<Pool<Message>&>(*pools_[type]);
   }
   Pool<Request>& requests() { return typed<Request>(request_type); }
+  const Pool<Request>& requests() const {
+    return static_cast<const Pool<Request>&>(*pools_[request_type]);
+  }
   Pool<Answer>& answers() { return typed<Answer>(answer_type); }
   const Pool<Answer>& answers() const {
     return static_cast<const Pool<Answer>&>(*pools_[answer_type]);
@@ -255,10 +253,8 @@ class Pools {
   }
   // The header of a request or an answer that was sent to or by a proxy; empty for other payloads.
   ReturnPath path_of(PayloadRef ref) const {
-    if (ref.type == request_type)
-      return static_cast<const Pool<Request>&>((*this)[ref]).path(ref.slot);
-    if (ref.type == answer_type)
-      return static_cast<const Pool<Answer>&>((*this)[ref]).path(ref.slot);
+    if (ref.type == request_type) return requests().path(ref.slot);
+    if (ref.type == answer_type) return answers().path(ref.slot);
     return {};
   }
   std::uint64_t bytes() const {

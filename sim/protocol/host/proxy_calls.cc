@@ -27,7 +27,7 @@ void ProxyCalls::add_node(NodeId node, std::uint32_t group) {
   groups_[node.value] = group;
 }
 
-CallId ProxyCalls::open(const RequestId& request, ReturnPath path, NodeId server) {
+[[gnu::flatten]] CallId ProxyCalls::open(const RequestId& request, ReturnPath path, NodeId server) {
   const std::uint32_t slot = calls_.acquire();
   note_proxy(calls_[slot] = {request, path, server});
   by_request_.add(slot, hash_of(request));

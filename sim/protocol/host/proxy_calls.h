@@ -37,8 +37,10 @@ class ProxyCalls {
   // here. Returns how often the request has arrived before.
   std::uint32_t count_arrival(const RequestId& request);
 
-  // False until the first call, so that other worlds pay for one test only.
-  bool is_used() const { return !last_proxy_.empty(); }
+  // Whether a proxy has ever called a node of the server's group. Others need no further lookups.
+  bool is_behind_proxy(NodeId server) const {
+    return group_of(server) < last_proxy_.size() && !last_proxy_[group_of(server)].empty();
+  }
 
   // The receivers of a reply, each once; none if the client is the receiver. Valid until the next
   // use of the table.
