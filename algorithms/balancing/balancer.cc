@@ -203,7 +203,8 @@ void Balancer::repeat_syn(Step<Balancer>& step) {
     arrive(arrival, step);
 }
 
-void Balancer::accept(const Arrival& arrival, Step<Balancer>& step) {
+[[gnu::flatten, gnu::noinline]] void Balancer::accept(const Arrival& arrival,
+                                                      Step<Balancer>& step) {
   const Request& request = arrival.request;
   if (autoscaler_) autoscaler_->integrate_load(in_flight_, now_);
   const Ticket ticket{first_ticket_.value + pending_.size()};
@@ -253,7 +254,7 @@ FailureCause Balancer::refusing_limit(Step<Balancer>& step) {
 
 // A server may have passed the request on within its group, so an answer from a node that was never
 // asked stands for the latest attempt.
-void Balancer::on_answer(NodeId from, const Answer& answer, Step<Balancer>& step) {
+[[gnu::flatten]] void Balancer::on_answer(NodeId from, const Answer& answer, Step<Balancer>& step) {
   now_ = step.monotonic();
   PendingRequest* pending = find_pending(step.return_path().ticket, answer.request);
   if (pending == nullptr) return step.reach(Goal::late_answer_ignored);
@@ -297,8 +298,8 @@ void Balancer::on_answer(NodeId from, const Answer& answer, Step<Balancer>& step
 
 // A redirect is neither a failure nor a sample of the endpoint's speed. Following it uses up no
 // retry.
-void Balancer::follow_redirect(PendingRequest& pending, Attempt& attempt, NodeId from,
-                               NodeId leader, Step<Balancer>& step) {
+[[gnu::noinline]] void Balancer::follow_redirect(PendingRequest& pending, Attempt& attempt,
+                                                 NodeId from, NodeId leader, Step<Balancer>& step) {
   const std::optional<RedirectTarget> target =
       redirect_target(pending, attempt.endpoint, from, leader, step);
   finish_attempt(attempt, AttemptEnd::cancelled, step);
@@ -382,7 +383,8 @@ Balancer::PendingRequest* Balancer::find_pending(Ticket ticket, RequestId reques
   return pending.ended || pending.request.id != request ? nullptr : &pending;
 }
 
-void Balancer::end_request(PendingRequest& pending, Ending ending, Step<Balancer>& step) {
+[[gnu::flatten, gnu::noinline]] void Balancer::end_request(PendingRequest& pending, Ending ending,
+                                                           Step<Balancer>& step) {
   SIM_ASSERT(!pending.ended && in_flight_ > 0, "a request ends once");
   cancel_attempts(pending, ending, step);
   if (autoscaler_) autoscaler_->integrate_load(in_flight_, now_);
@@ -473,7 +475,7 @@ bool Balancer::has_outstanding_attempt(PendingRequest& pending) {
 }
 
 // Direct routing: the endpoint answers the client, and the balancer never learns the outcome.
-void Balancer::forward_directly(PendingRequest& pending, Step<Balancer>& step) {
+[[gnu::noinline]] void Balancer::forward_directly(PendingRequest& pending, Step<Balancer>& step) {
   excluded_.clear();
   if (config_.falls_back_to_backups()) compute_exclusions(pending, FullEndpoints::allowed);
   const std::uint32_t picked = pick_endpoint(pending, pending.request, step);
@@ -505,7 +507,7 @@ void Balancer::send_attempt(PendingRequest& pending, const Request& request, std
                          .previous_slot = std::exchange(pending.last_attempt_slot, slot),
                          .endpoint = endpoint,
                          .is_picked_by_policy = !config_.connections};
-  acquire_tcp_connection(pending, attempt, server, step);
+  if (step.uses_tcp(server)) acquire_tcp_connection(pending, attempt, server, step);
   attempt.call = step.proxy(server, request, pending.ticket, attempt.connection);
   if (config_.per_try_timeout > Duration{}) {
     step.set_timer({Timer::per_try, slot + 1}, config_.per_try_timeout);
@@ -535,8 +537,9 @@ bool Balancer::send_hedge(PendingRequest& pending, Step<Balancer>& step) {
   return true;
 }
 
-void Balancer::fail_attempt(PendingRequest& pending, Attempt& attempt, RetryOn failure,
-                            const RequestFailure& reason, Step<Balancer>& step) {
+[[gnu::noinline]] void Balancer::fail_attempt(PendingRequest& pending, Attempt& attempt,
+                                              RetryOn failure, const RequestFailure& reason,
+                                              Step<Balancer>& step) {
   pending.header.failure = reason;
   const bool is_status = failure == RetryOn::status;
   // nginx counts an error status towards max_fails only if it then tries the next endpoint.
@@ -640,7 +643,8 @@ void Balancer::hang_up(Attempt& attempt, Step<Balancer>& step) {
 }
 
 // An attempt that has ended, for whatever reason, no longer counts as load.
-void Balancer::finish_attempt(Attempt& attempt, AttemptEnd result, Step<Balancer>& step) {
+[[gnu::flatten, gnu::noinline]] void Balancer::finish_attempt(Attempt& attempt, AttemptEnd result,
+                                                              Step<Balancer>& step) {
   const bool good = result == AttemptEnd::succeeded;
   const bool cancelled = result == AttemptEnd::cancelled;
   hang_up(attempt, step);

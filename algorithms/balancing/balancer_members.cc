@@ -121,7 +121,8 @@ bool Balancer::must_end_sessions(std::uint32_t endpoint) const {
 
 // Ends the attempts at `killed_endpoint`, in a network without TCP. With no_endpoint, ends
 // those at all endpoints that are marked down, if on_marked_down asks for that.
-void Balancer::lose_attempts_of_all_requests(std::uint32_t killed_endpoint, Step<Balancer>& step) {
+[[gnu::noinline]] void Balancer::lose_attempts_of_all_requests(std::uint32_t killed_endpoint,
+                                                               Step<Balancer>& step) {
   if (killed_endpoint == no_endpoint &&
       config_.on_marked_down == balancing::OnMarkedDown::leave_requests)
     return;
@@ -198,7 +199,7 @@ std::size_t Balancer::members_in_use() const {
 }
 
 // Recomputes which endpoints are up, states each change as a fact, and renews the candidates.
-void Balancer::refresh_members(Step<Balancer>& step) {
+[[gnu::noinline]] void Balancer::refresh_members(Step<Balancer>& step) {
   std::uint64_t count = 0;
   for (std::size_t i = 0; i < members_.size(); ++i) count += is_available(i);
   const bool panic =

@@ -107,7 +107,8 @@ std::uint32_t Balancer::pick_endpoint(PendingRequest& pending, const Request& re
 // Under `anew`, as in Envoy, the policy does not know which endpoints to avoid. A ring moves on by
 // one point for each pick, and starts over for each retry. With one reselection and the points n2,
 // n2, n3, every retry thus goes to n2 again.
-std::uint32_t Balancer::reselect(const PendingRequest& pending, balancing::Pick pick) {
+[[gnu::noinline]] std::uint32_t Balancer::reselect(const PendingRequest& pending,
+                                                   balancing::Pick pick) {
   std::vector<std::uint8_t> avoided = excluded_;
   avoided.resize(members_.size());
   each_attempt(pending, [&](const Attempt& each) { avoided[each.endpoint] = 1; });
@@ -139,7 +140,8 @@ bool Balancer::has_tried(const PendingRequest& pending, std::uint32_t endpoint) 
 // Marks in excluded_ the candidates that the next pick must avoid: those that retry_to rules out,
 // the full ones if asked, and the backups while a regular endpoint is left. Returns false if that
 // leaves no candidate.
-bool Balancer::compute_exclusions(const PendingRequest& pending, FullEndpoints full) {
+[[gnu::noinline]] bool Balancer::compute_exclusions(const PendingRequest& pending,
+                                                    FullEndpoints full) {
   const bool avoids_full = full == FullEndpoints::excluded;
   excluded_.assign(members_.size(), 0);
   const bool avoids_last = config_.retry_to == RetryTo::redispatch && candidates_.size() > 1 &&
@@ -190,7 +192,8 @@ std::uint32_t Balancer::shortest_queue() const {
   return best;
 }
 
-void Balancer::enqueue(PendingRequest& pending, std::uint32_t endpoint, Step<Balancer>& step) {
+[[gnu::noinline]] void Balancer::enqueue(PendingRequest& pending, std::uint32_t endpoint,
+                                         Step<Balancer>& step) {
   const bool has_endpoint = endpoint != no_endpoint;
   if (config_.queue_timeout == Duration{}) {
     const bool is_total =
@@ -225,7 +228,7 @@ bool Balancer::is_bound_to_endpoint(const PendingRequest& pending) const {
 }
 
 // An endpoint with room takes the oldest request that is not bound to another one.
-void Balancer::serve_queue(Step<Balancer>& step) {
+[[gnu::noinline]] void Balancer::serve_queue(Step<Balancer>& step) {
   const auto has_room = [&](const balancing::Candidate& each) {
     return !is_queue_stalled_ && !is_full(each.endpoint);
   };
@@ -259,8 +262,9 @@ void Balancer::serve_queue(Step<Balancer>& step) {
 
 // Gives an attempt its client's long-lived connection, an idle one, or a new one. The errors of a
 // server behind the endpoint are ignored, so only per_try_timeout limits its handshake.
-void Balancer::acquire_tcp_connection(const PendingRequest& pending, Attempt& attempt,
-                                      NodeId server, Step<Balancer>& step) {
+[[gnu::noinline]] void Balancer::acquire_tcp_connection(const PendingRequest& pending,
+                                                        Attempt& attempt, NodeId server,
+                                                        Step<Balancer>& step) {
   Member& member = members_[attempt.endpoint];
   const auto long_lived =
       long_lived_connections_.find({pending.request.id.client, pending.client_connection});
@@ -286,7 +290,8 @@ void Balancer::acquire_tcp_connection(const PendingRequest& pending, Attempt& at
 }
 
 // The last user of a connection closes it, or keeps it for later.
-void Balancer::release_tcp_connection(const Attempt& attempt, Step<Balancer>& step) {
+[[gnu::noinline]] void Balancer::release_tcp_connection(const Attempt& attempt,
+                                                        Step<Balancer>& step) {
   ConnectionUsers& users = connection_users_[attempt.connection];
   users.attempts.erase(std::ranges::find(users.attempts, attempt.ticket));
   if (users.client || !users.attempts.empty()) return;
@@ -333,7 +338,7 @@ void Balancer::forget_failed_connection(std::uint32_t endpoint, ConnectionId fai
 // Returns whether the request's connection is open and may stay open. HAProxy, nginx and Envoy look
 // at health only when they pick. So a connection stays at an endpoint that is marked down, ejected
 // or disabled, and at a backup that is no longer needed.
-bool Balancer::has_usable_connection(const PendingRequest& pending) const {
+[[gnu::noinline]] bool Balancer::has_usable_connection(const PendingRequest& pending) const {
   const auto found =
       long_lived_connections_.find({pending.request.id.client, pending.client_connection});
   if (found == long_lived_connections_.end()) return false;
@@ -350,7 +355,8 @@ bool Balancer::has_usable_connection(const PendingRequest& pending) const {
 }
 
 // Sends a request over the client's next connection. Returns false if that has to be opened first.
-bool Balancer::use_long_lived_connection(PendingRequest& pending, Step<Balancer>& step) {
+[[gnu::noinline]] bool Balancer::use_long_lived_connection(PendingRequest& pending,
+                                                           Step<Balancer>& step) {
   const auto found =
       long_lived_connections_.find({pending.request.id.client, pending.client_connection});
   if (found == long_lived_connections_.end()) return false;
@@ -363,7 +369,8 @@ bool Balancer::use_long_lived_connection(PendingRequest& pending, Step<Balancer>
 }
 
 // The policy sees connections as load, and not the requests on them.
-void Balancer::open_long_lived_connection(const PendingRequest& pending, std::uint32_t endpoint) {
+[[gnu::noinline]] void Balancer::open_long_lived_connection(const PendingRequest& pending,
+                                                            std::uint32_t endpoint) {
   const ConnectionId id = attempts_[pending.last_attempt_slot].connection;
   long_lived_connections_[{pending.request.id.client, pending.client_connection}] = {endpoint, now_,
                                                                                      id};
@@ -371,8 +378,9 @@ void Balancer::open_long_lived_connection(const PendingRequest& pending, std::ui
   ++load_of(endpoint);
 }
 
-void Balancer::close_long_lived_connection_of(const PendingRequest& pending, std::uint32_t endpoint,
-                                              Step<Balancer>& step) {
+[[gnu::noinline]] void Balancer::close_long_lived_connection_of(const PendingRequest& pending,
+                                                                std::uint32_t endpoint,
+                                                                Step<Balancer>& step) {
   const auto found =
       long_lived_connections_.find({pending.request.id.client, pending.client_connection});
   if (found != long_lived_connections_.end() && found->second.endpoint == endpoint)

@@ -161,7 +161,7 @@ void Endpoint::on_message(NodeId from, const Message& message, Step<Endpoint>& s
   }
 }
 
-void Endpoint::on_request(const Request& request, Step<Endpoint>& step) {
+[[gnu::flatten]] void Endpoint::on_request(const Request& request, Step<Endpoint>& step) {
   now_ = step.monotonic();
   Job job;
   job.path = step.return_path();
@@ -305,14 +305,14 @@ void Endpoint::enqueue(Job& job, Step<Endpoint>& step) {
   }
 }
 
-void Endpoint::accept_probe(Job& probe, Step<Endpoint>& step) {
+[[gnu::noinline]] void Endpoint::accept_probe(Job& probe, Step<Endpoint>& step) {
   probe.is_probe = true;
   if (!config_.queue_probes || is_processor_sharing() || jobs_in_service() < config_.concurrency)
     return answer_probe(probe, step);
   if (waiting_count() < config_.queue_limit) enqueue(probe, step);
 }
 
-void Endpoint::answer_probe(Job probe, Step<Endpoint>& step) const {
+[[gnu::noinline]] void Endpoint::answer_probe(Job probe, Step<Endpoint>& step) const {
   const bool fails = errors_.probes && is_hit_by_errors(probe, step);
   if (probe.request.client)
     return step.reply(probe.request,
@@ -400,7 +400,7 @@ void Endpoint::expire_queued_jobs(Step<Endpoint>& step) {
   if (is_expire_timer_set_) step.set_timer(Timer::expire, next_expiry - now_);
 }
 
-void Endpoint::refuse(const Job& job, FailureCause cause, Step<Endpoint>& step) {
+[[gnu::noinline]] void Endpoint::refuse(const Job& job, FailureCause cause, Step<Endpoint>& step) {
   if (!job.is_probe) reply(job, {{cause, step.self()}}, step);
 }
 
@@ -459,16 +459,15 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
   }
 }
 
-void Endpoint::begin_job(Job& job, Step<Endpoint>& step) {
+[[gnu::flatten, gnu::noinline]] void Endpoint::begin_job(Job& job, Step<Endpoint>& step) {
   job.queued = now_ - job.arrived;
   if (is_processor_sharing()) job.work_clock_at_begin = work_clock_.reading_at(now_);
   if (!job.is_probe) job.skipped_for = failure_without_work(job, step);
-  if (job.is_probe || job.skipped_for) return begin_task(job, {});
-  job.service = service_time_of(job);
-  if (!config_.shared_resource) return begin_task(job, job.service);
-  Job half = job;
-  half.stage = Stage::first_half;
-  begin_task(half, job.service / 2);
+  if (!job.is_probe && !job.skipped_for) {
+    job.service = service_time_of(job);
+    if (config_.shared_resource) job.stage = Stage::first_half;
+  }
+  begin_task(job, job.stage == Stage::first_half ? job.service / 2 : job.service);
 }
 
 Duration Endpoint::service_time_of(const Job& job) const {
@@ -491,16 +490,13 @@ void Endpoint::begin_task(const Job& job, Duration service) {
   const Duration units =
       is_processor_sharing() ? service * (1 << virtual_time_fraction_bits) : service;
   const Time end = saturating_add(advance_service_clock(), units);
-  Task& task = running_tasks_.emplace_back();
-  task.end = end;
-  task.sequence = tasks_begun_++;
-  task.job = job;
+  running_tasks_.emplace_back(end, tasks_begun_++, job);
   if (running_tasks_.size() > 1) std::push_heap(running_tasks_.begin(), running_tasks_.end());
   meter_busy_servers();
 }
 
 // Moves a job on after one of its stages has ended. Returns false after the last stage.
-bool Endpoint::begin_next_stage(Job job) {
+bool Endpoint::begin_next_stage(Job& job) {
   if (job.stage == Stage::first_half) {
     job.resource_wanted_at = now_;
     if (resource_holders_ < config_.shared_resource->concurrency) {
@@ -541,7 +537,7 @@ void Endpoint::meter_busy_servers() {
     meter_.set_busy_servers(std::min<std::size_t>(jobs_in_service(), config_.concurrency), now_);
 }
 
-void Endpoint::finish_job(Job& job, JobEnd end, Step<Endpoint>& step) {
+[[gnu::flatten]] void Endpoint::finish_job(Job& job, JobEnd end, Step<Endpoint>& step) {
   meter_busy_servers();
   if (job.is_probe) return answer_probe(job, step);
   if (end.is_success() && is_hit_by_errors(job, step))
@@ -622,7 +618,7 @@ void Endpoint::set_done_timer(Step<Endpoint>& step) {
 
 // --- Reports -------------------------------------------------------------------------------------
 
-void Endpoint::report_to(NodeId balancer, Step<Endpoint>& step) {
+[[gnu::noinline]] void Endpoint::report_to(NodeId balancer, Step<Endpoint>& step) {
   step.send(balancer, meter_.report(in_flight(), now_));
 }
 

@@ -368,7 +368,7 @@ class Endpoint : public Algorithm {
   Duration service_time_of(const Job& job) const;
   Duration time_lost_to_sharing(const Job& job) const;
   void begin_task(const Job& job, Duration service);
-  bool begin_next_stage(Job job);
+  bool begin_next_stage(Job& job);
   void enter_shared_resource(Job job);
   void leave_shared_resource();
   void expire_queued_jobs(Step<Endpoint>& step);

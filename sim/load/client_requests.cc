@@ -28,8 +28,9 @@ Completion outcome_of_refusal(Operation operation) {
 
 }  // namespace
 
-void Client::begin_request(std::uint32_t session_index, const Command& requested,
-                           StepContext& context, std::optional<std::uint32_t> forced_target) {
+[[gnu::flatten]] void Client::begin_request(std::uint32_t session_index, const Command& requested,
+                                            StepContext& context,
+                                            std::optional<std::uint32_t> forced_target) {
   ClientSession& session = sessions_[session_index];
   Command& command = session.command;
   command = requested;

@@ -25,7 +25,7 @@ void CommandGenerator::reseed(std::uint64_t seed) {
 
 // Every operation draws a key and a job size, even if it needs neither. A change of the mix of
 // operations therefore leaves the keys and sizes as they were.
-Command CommandGenerator::next() {
+[[gnu::flatten]] Command CommandGenerator::next() {
   Command command;
   std::uint64_t pick = operation_stream_.below(total_weight_);
   std::size_t kind = 0;

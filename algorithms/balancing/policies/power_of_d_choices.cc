@@ -54,7 +54,7 @@ struct PowerOfDChoices final : PolicyOf<PowerOfDChoices, Options> {
 
   Weighing weighing() const override { return Weighing::none; }
 
-  const Candidate& pick(const Pick& p) override {
+  [[gnu::flatten]] const Candidate& pick(const Pick& p) override {
     const Candidate* best = nullptr;
     sampler.draw(p, p.candidates.size(), options.choices, options.replacement,
                  [&](std::uint64_t place) {

@@ -21,12 +21,13 @@ class Sampler {
       return;
     }
     drawn_.clear();
-    for (std::uint64_t i = 0; i < std::min(n, count); ++i) {
+    count = std::min(n, count);
+    for (std::uint64_t i = 0; i < count; ++i) {
       // Draw among the remaining positions, then skip over those already drawn.
       std::uint64_t place = chance.choose(n - i);
       auto above = drawn_.begin();
       for (; above != drawn_.end() && *above <= place; ++above) ++place;
-      drawn_.insert(above, place);
+      if (i + 1 < count) drawn_.insert(above, place);
       visit(place);
     }
   }
