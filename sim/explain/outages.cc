@@ -36,7 +36,7 @@ class PartialOutages {
                               total_counts_.succeeded + (line.what() == RequestEvent::succeeded)};
     for_each_set(*line.operation, request_classes_, [&](const RequestSet& set) {
       RequestSetState& state = sets_[set];
-      if (!state.outages.ongoing(line.at())) state.at_outage_start = total_counts_;
+      if (!state.outages.has_ongoing()) state.at_outage_start = total_counts_;
       if (const Outage* ended = state.outages.record(line.what(), line.at())) {
         keep_if_worst(set, *ended, total_counts_, state);
         state.at_outage_start = after;

@@ -20,7 +20,6 @@
 #include "sim/base/sentence.h"
 #include "sim/base/slab.h"
 #include "sim/explain/explanation.h"
-#include "sim/kernel/stream.h"
 #include "sim/measure/histogram.h"
 #include "sim/measure/period.h"
 #include "sim/run/explainer.h"
@@ -38,6 +37,7 @@ class SlowRequestMeter final : public Explainer, public RunListener {
     return mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::received) |
            mask_of(OccurrenceKind::held_up) | mask_of(OccurrenceKind::stated) | pause_changes;
   }
+  bool wants_lines() const override { return false; }
   void see(const Occurrence& seen, const World& world) override;
   void end_run(RunOutcome& outcome) override {
     explanation_for(outcome).slowest = finish(run_.scenario);
@@ -353,7 +353,7 @@ bool SlowRequestMeter::may_be_among_slowest(Duration latency, Time now) {
 }
 
 void SlowRequestMeter::see_request_sent(const Occurrence& seen, const World& world) {
-  const auto& requests = static_cast<const Pool<Request>&>(world.pools()[seen.payload]);
+  const Pool<Request>& requests = world.pools().requests();
   const RequestId request = requests[seen.payload.slot].id;
   Member* member = members_.find(request);
   if (member == nullptr) return;
@@ -410,7 +410,7 @@ void SlowRequestMeter::see_arrival(const Occurrence& seen, const World& world) {
                              : nullptr;
   if (answer == nullptr && seen.payload.type != Pools::request_type) return;
   const Member* member = members_.find(
-      answer != nullptr ? answer->request : payload_as<Request>(world.pools(), seen.payload)->id);
+      answer != nullptr ? answer->request : world.pools().requests()[seen.payload.slot].id);
   if (member == nullptr) return;
   Hop Attempt::* const way = answer != nullptr ? &Attempt::back : &Attempt::there;
   Attempt* attempt = traces_[member->trace].find_copy(

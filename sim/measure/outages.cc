@@ -16,7 +16,7 @@ std::optional<Outage> longer_outage(const std::optional<Outage>& a,
 
 }  // namespace
 
-const Outage* OutageTracker::record(RequestEvent event, Time at) {
+[[gnu::flatten]] const Outage* OutageTracker::record(RequestEvent event, Time at) {
   if (event == RequestEvent::began) {
     if (!ongoing_) ongoing_ = Outage{{at, at}, {}, 0, 0, /*is_first=*/!has_succeeded_};
     if (open_++ == 0) ongoing_->pause = excused_ + (at - ongoing_->to);

@@ -54,6 +54,7 @@ class OutageTracker {
 
   // The outage that has not ended yet. It lasts until `now`, or until its last request has failed.
   std::optional<Outage> ongoing(Time now) const;
+  bool has_ongoing() const { return ongoing_.has_value(); }
   // The start of the ongoing outage, as if it had had no pause; Time::max() if there is none.
   Time down_since() const {
     return ongoing_ && !is_abandoned_ ? ongoing_->from + ongoing_->pause : Time::max();

@@ -20,6 +20,7 @@ class ProgramLogReader final : public RunListener {
   explicit ProgramLogReader(const RunView& run) : run_(run) {}
 
   OccurrenceMask wants() const override { return mask_of(OccurrenceKind::logged); }
+  bool wants_lines() const override { return false; }
   void see(const Occurrence& line, const World& world) override;
   // Returns program_remarks(), with the host's warnings.
   ProgramRemarks remarks() const;

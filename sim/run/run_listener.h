@@ -8,7 +8,7 @@
 
 namespace ballast {
 
-// A listener gets each line of the history, and the facts and occurrences that it asks for. It is
+// A listener gets the lines of the history, the facts and the occurrences that it asks for. It is
 // asked once, when it begins to listen.
 class RunListener : public Observer {
  public:
@@ -18,6 +18,7 @@ class RunListener : public Observer {
   virtual FactSet wanted_facts() const { return {}; }
   virtual void hear(const StatedFact& /*heard*/) {}
 
+  virtual bool wants_lines() const { return true; }
   // A client operation has begun or ended.
   virtual void line(const HistoryLine& /*line*/) {}
 

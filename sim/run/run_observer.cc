@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "sim/fault/following.h"
-#include "sim/kernel/stream.h"
 #include "sim/run/liveness/core.h"
 
 namespace ballast {
@@ -100,13 +99,15 @@ void RunObserver::listen(RunListener& listener) {
   for (OccurrenceMask left = listener.wants() | requests; left != 0; left &= left - 1)
     listeners_[static_cast<std::size_t>(std::countr_zero(left))].push_back(&listener);
   subscriptions_.push_back({&listener, listener.wanted_facts()});
-  subscribed_facts_ |= subscriptions_.back().facts;
+  followed_facts_ |= subscribed_facts_ |= subscriptions_.back().facts;
+  if (listener.wants_lines()) line_listeners_.push_back(&listener);
 }
 
 void RunObserver::stop_listening(const RunListener* listener) {
   std::erase_if(subscriptions_,
                 [&](const Subscription& each) { return each.listener == listener; });
   for (std::vector<RunListener*>& each : listeners_) std::erase(each, listener);
+  std::erase(line_listeners_, listener);
 }
 
 OccurrenceMask RunObserver::wants() const {
@@ -133,6 +134,13 @@ OccurrenceMask RunObserver::wants() const {
   last_changed_node_ = node;
 }
 
+FactSet RunObserver::own_facts() const {
+  FactSet own = facts_where([](const FactKind& kind) { return kind.executes_command; });
+  own |= facts<Invoked, Returned, Elected, Decided, CommandAnswered>();
+  own |= membership_facts_;
+  return own |= snapshot_facts_;
+}
+
 // This is inlined because every fact of a run passes through it.
 [[gnu::always_inline]] inline void RunObserver::hear(const Occurrence& seen, const World& world) {
   const StatedFact heard{seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.incarnation};
@@ -142,6 +150,7 @@ OccurrenceMask RunObserver::wants() const {
   if (driver_ != nullptr) driver_->hear(heard);
   queue_for_verification(seen.node, group);
   if (injector_.facts().contains(kind)) injector_.hear(heard);
+  if (!followed_facts_.contains(kind)) return;
   if (seen.fact->is<Invoked>() || seen.fact->is<Returned>()) {
     // The sender of the last message is the server that answered. If that message came from a
     // program on the client's own node, the server is unknown.
@@ -194,7 +203,7 @@ OccurrenceMask RunObserver::wants() const {
   if (leaders().has_unaware_followers())
     injector_.leaders().received(seen.node, seen.peer, seen.cause, seen.at);
   if (names_receivers_ && seen.payload.type == Pools::request_type) {
-    const RequestId& request = payload_as<Request>(world.pools(), seen.payload)->id;
+    const RequestId& request = world.pools().requests()[seen.payload.slot].id;
     if (seen.peer == request.client) history_.note_arrival(request, seen.node);
   }
   if (history_.keeps_operations() && seen.payload.type == Pools::answer_type &&
@@ -208,8 +217,8 @@ OccurrenceMask RunObserver::wants() const {
 void RunObserver::see_sending(const Occurrence& seen, const World& world) {
   if (follows_proxies_ && group_of_[seen.node.value] != client_group_) {
     if (seen.payload.type == Pools::request_type) {
-      history_.note_passing_on(payload_as<Request>(world.pools(), seen.payload)->id, seen.node,
-                               seen.peer, seen.at);
+      history_.note_passing_on(world.pools().requests()[seen.payload.slot].id, seen.node, seen.peer,
+                               seen.at);
     } else if (seen.payload.type == Pools::answer_type) {
       history_.note_answer(world.pools().answers()[seen.payload.slot].request, seen.node);
     }
@@ -217,20 +226,27 @@ void RunObserver::see_sending(const Occurrence& seen, const World& world) {
   if (!checks_.message_watchers().empty()) see_non_fact(seen, world);
 }
 
-void RunObserver::see(const Occurrence& seen, const World& world) {
-  if ((recorded_occurrences_ & mask_of(seen.what)) != 0) recorder_->see(seen, world);
-  if (seen.what == OccurrenceKind::handled || seen.what == OccurrenceKind::impending) return;
-  for (RunListener* each : listeners_[static_cast<std::size_t>(seen.what)]) each->see(seen, world);
-  if (seen.what == OccurrenceKind::stated) {
+[[gnu::always_inline]] inline void RunObserver::pass_on(OccurrenceKind what, const Occurrence& seen,
+                                                        const World& world) {
+  if ((recorded_occurrences_ & mask_of(what)) != 0) recorder_->see(seen, world);
+  if (what == OccurrenceKind::handled || what == OccurrenceKind::impending) return;
+  for (RunListener* each : listeners_[static_cast<std::size_t>(what)]) each->see(seen, world);
+  if (what == OccurrenceKind::stated) {
     hear(seen, world);
-  } else if (seen.what == OccurrenceKind::received) {
+  } else if (what == OccurrenceKind::received) {
     see_arrival(seen, world);
-  } else if (seen.what == OccurrenceKind::sent) {
+  } else if (what == OccurrenceKind::sent) {
     see_sending(seen, world);
-  } else if ((trigger_only_occurrences & mask_of(seen.what)) == 0) {
+  } else if ((trigger_only_occurrences & mask_of(what)) == 0) {
     see_non_fact(seen, world);
   }
-  if ((injector_.occurrences() & mask_of(seen.what)) != 0) injector_.see(seen, world);
+  if ((injector_.occurrences() & mask_of(what)) != 0) injector_.see(seen, world);
+}
+
+// Most occurrences are facts, so the compiler makes a copy of pass_on() without the other cases.
+void RunObserver::see(const Occurrence& seen, const World& world) {
+  if (seen.what == OccurrenceKind::stated) return pass_on(OccurrenceKind::stated, seen, world);
+  pass_on(seen.what, seen, world);
 }
 
 [[gnu::noinline]] void RunObserver::see_non_fact(const Occurrence& seen, const World& world) {
@@ -295,12 +311,12 @@ void RunObserver::verify_changed_nodes(const World& world) {
   checks_.guarded(here, compare, "account");
 }
 
-void RunObserver::record(const HistoryLine& line) {
+[[gnu::flatten]] void RunObserver::record(const HistoryLine& line) {
   if (recorder_ != nullptr) recorder_->line(line);
   metrics_.record(line, injector_);
   injector_.leaders().set_client_outage_start(
       std::min(metrics_.all().down_since(), metrics_.writes().down_since()));
-  for (const Subscription& each : subscriptions_) each.listener->line(line);
+  for (RunListener* each : line_listeners_) each->line(line);
 }
 
 void RunObserver::crashed(const Occurrence& seen) {

@@ -90,6 +90,9 @@ class RunObserver final : public Observer {
     FactSet facts;
   };
 
+  // Returns the facts that hear() reads itself, besides passing them to the checks and the faults.
+  FactSet own_facts() const;
+  void pass_on(OccurrenceKind what, const Occurrence& seen, const World& world);
   void hear(const Occurrence& seen, const World& world);
   void see_arrival(const Occurrence& seen, const World& world);
   void see_sending(const Occurrence& seen, const World& world);
@@ -119,6 +122,7 @@ class RunObserver final : public Observer {
   std::vector<Subscription> subscriptions_;
   // These list the subscriptions' listeners for each kind of occurrence.
   std::array<std::vector<RunListener*>, 8 * sizeof(OccurrenceMask)> listeners_;
+  std::vector<RunListener*> line_listeners_;
   FactSet subscribed_facts_;  // This is the union over the subscriptions.
   mutable OccurrenceMask recorded_occurrences_ = 0;
 
@@ -140,6 +144,7 @@ class RunObserver final : public Observer {
   std::optional<Time> last_chunk_at_;
   std::vector<SettledSlots> settled_by_group_;
   FactSet snapshot_facts_ = facts<SnapshotTaken, SnapshotInstalled, Checkpointed, Downloaded>();
+  FactSet followed_facts_ = own_facts();  // It also has `subscribed_facts_`.
   std::vector<std::uint64_t> highest_slot_by_group_;
   // For an algorithm without slots: the commands that each node has executed in its present
   // incarnation.

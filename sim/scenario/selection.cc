@@ -110,15 +110,6 @@ std::vector<std::optional<FailureReason>> outcomes_named(const Tag& tag) {
 
 }  // namespace
 
-bool RequestSelection::has_tags(Operation operation, NodeId client) const {
-  return (operations.empty() || std::ranges::count(operations, operation) > 0) &&
-         (!has_only_writes || is_write(operation)) && has_client(client);
-}
-
-bool RequestSelection::has_client(NodeId client) const {
-  return (!zone || zone->contains(client)) && (!clients || clients->contains(client));
-}
-
 bool RequestSelection::has_outcome(const RequestFailure& failure, bool is_degraded) const {
   return (has_degraded ? is_degraded : outcomes.empty()) ||
          std::ranges::count(outcomes,
@@ -175,7 +166,8 @@ bool has_outcome_tag(std::string_view tags) {
   return std::ranges::count(tags_in(tags), "outcome", &Tag::name) > 0;
 }
 
-bool SelectedRequests::add(const ClientOperation& op, const RequestFailure& failure) {
+[[gnu::flatten]] bool SelectedRequests::add(const ClientOperation& op,
+                                            const RequestFailure& failure) {
   if (!selection.has_tags(op.operation, op.client) ||
       !selection.has_outcome(failure, op.is_degraded))
     return false;

@@ -7,6 +7,7 @@
 // A request must have all tags, and one of the alternatives of each.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -37,9 +38,15 @@ struct RequestSelection {
   std::vector<std::optional<FailureReason>> outcomes = {};  // An empty one stands for a success.
   bool has_degraded = false;  // `outcomes` may leave out the other successes.
 
-  bool has_client(NodeId client) const;
+  bool has_client(NodeId client) const {
+    return (!zone || zone->contains(client)) && (!clients || clients->contains(client));
+  }
   // These three are the tests. Only the last needs the request's end.
-  bool has_tags(Operation operation, NodeId client) const;
+  [[gnu::always_inline]] bool has_tags(Operation operation, NodeId client) const {
+    return (!has_only_writes || is_write(operation)) &&
+           (operations.empty() || std::ranges::contains(operations, operation)) &&
+           has_client(client);
+  }
   bool has_time(Time at) const { return span.from <= at && at < span.to; }
   bool has_outcome(const RequestFailure& failure, bool is_degraded = false) const;
   // Whether a request with the tags began before the span, and did not end before it.

@@ -131,6 +131,9 @@ class Availability final : public ListeningMetric {
       timelines_.emplace(run, selection_);
   }
 
+  bool wants_lines() const override {
+    return run_.scenario.workload && run_.scenario.workload->latency_limit;
+  }
   void line(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
     if (timelines_) {

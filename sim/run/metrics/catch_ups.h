@@ -20,6 +20,7 @@ class CatchUps final : public RunListener {
     return mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::booted);
   }
   void see(const Occurrence& seen, const World& world) override;
+  bool wants_lines() const override { return false; }
   FactSet wanted_facts() const override;
   void hear(const StatedFact& heard) override;
   // Leaves out the waits for entries that begin after this time.

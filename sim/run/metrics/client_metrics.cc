@@ -47,7 +47,7 @@ void ClientMetrics::add_to_phases(const ClientOperation& op, const RequestFailur
 }
 
 // A border is known before any request beyond it has ended.
-void ClientMetrics::split_at_faults(const FaultInjector& injector) {
+[[gnu::noinline]] void ClientMetrics::split_at_faults(const FaultInjector& injector) {
   Period& during = phases_[1].selection.span;
   if (during.from == Time::max()) {
     const auto first = std::ranges::find_if(injector.history(), &FaultRecord::fired);
