@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <vector>
 
@@ -49,9 +50,9 @@ struct FaultContext {
   // Holds every fault that has fired, oldest first. `active_indices` and `current_index` are
   // indices into it.
   std::vector<AppliedFault>& faults;
-  const std::vector<std::size_t>& active_indices;  // These faults had not ended before this call.
-  std::size_t current_index;                       // This fault is being applied or undone.
-  Stream& random;                                  // Each entry of the schedule has its own stream.
+  const std::deque<std::size_t>& active_indices;  // These faults had not ended before this call.
+  std::size_t current_index;                      // This fault is being applied or undone.
+  Stream& random;                                 // Each entry of the schedule has its own stream.
 
   AppliedFault& applied() { return faults[current_index]; }
 };

@@ -513,8 +513,8 @@ void FaultInjector::apply(const Fault& fault, const Firing& firing, World& world
     schedule_step(saturating_add(world.now(), *wake_after), Step::wake, applied_index);
   schedule_dependents(firing, FaultBoundary::start, world.now());
   // A fault may end at once, and a restart also ends the crashes of its nodes.
-  for (const std::size_t index :
-       fault.action.is<Restart>() ? active_ : std::vector{applied_index}) {
+  for (const std::size_t index : fault.action.is<Restart>() ? std::vector(std::from_range, active_)
+                                                            : std::vector{applied_index}) {
     if (applied_[index].ended || applied_[index].is_undone) retire(index, world.now());
   }
   count_unended_faults(world.now());

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -256,7 +257,7 @@ class FaultInjector {
   FactSet watched_facts_ = LeaderTimeline::interests();
   std::vector<AppliedFault> applied_;
   std::vector<Firing> origins_;             // origins_[i] is the firing that led to applied_[i].
-  std::vector<std::size_t> active_;         // These elements of applied_ have not ended; ascending.
+  std::deque<std::size_t> active_;          // These elements of applied_ have not ended; ascending.
   std::size_t future_fault_count_ = 0;      // Counts the entries of schedule_ that may still fire.
   std::size_t active_or_future_count_ = 0;  // Counts the active faults and the future ones.
   Time last_fault_end_;
