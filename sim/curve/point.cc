@@ -93,6 +93,8 @@ Certainty judge_objective(const Requirement& objective, std::span<const Metric> 
   };
   if (inexact != totals.inexact_metrics.end() && std::ranges::any_of(runs, is_unfinished))
     point.unfinished = *inexact;
+  // Longer runs may have requests of a rare selection.
+  if (estimate.runs == 0 && !objective.metric.selection().empty()) return Certainty::likely_false;
   if (estimate.runs == 0 || point.unfinished) return Certainty::clearly_false;
   const auto meets = [&](WideSigned fine) {
     return objective.is_met_by(static_cast<std::uint64_t>(fine >> fine_bits));

@@ -224,6 +224,12 @@ class Curve(simulator.Case):
             inside = point["throughput"]["value"] * point["mean_ns"]["value"] / 1e9
             self.assertAlmostEqual(inside, point["clients"], delta=0.1)
 
+    def test_runs_grow_until_they_have_requests_of_a_rare_selection(self):
+        scenario = {"nodes": {"db": {"algorithm": "raft"}},
+                    "workload": {"operations": {"read": 1, "write": 40_000}}}
+        options = "--load 100/s --seeds 1..2 --objective 'p50{operation:read}=100ms'"
+        self.assertAlmostEqual(self.line_of(scenario, options)["within_objective"], 100, delta=3)
+
     def test_a_store_behind_a_balancer_sheds_load_and_stays_linearizable(self):
         nodes = {"server": {**RAFT["nodes"]["server"], "cpu": COSTS, "config": {"max_pending": 16}},
                  "front": {"algorithm": "balancer", "members": ["server"]}}

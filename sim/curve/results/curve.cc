@@ -236,11 +236,6 @@ bool has_met_objective(const CurveLine& line) {
   return std::ranges::any_of(line.points, is_likely, &CurvePoint::meets_objective);
 }
 
-std::string within_text(const CurveLine& line) {
-  if (line.confirmed) return rate_text(load_within(line));
-  return has_met_objective(line) ? "not confirmed" : "never";
-}
-
 // Holds the figures of the point that has confirmed the load.
 ResultCell confirmation_cell(const Curves& curves, const CurveLine& line) {
   if (!line.confirmed) return {};
@@ -255,16 +250,26 @@ ResultCell confirmation_cell(const Curves& curves, const CurveLine& line) {
   return object_cell(row);
 }
 
-// Returns the metric of an objective that no run has exactly, or nothing.
+// Returns the metric of an objective that no run has exactly, unless another one is missed anyway.
 std::optional<std::string> unjudged_metric(const Curves& curves, const CurveLine& line) {
   if (line.lightest() == nullptr) return std::nullopt;
+  std::optional<std::string> unjudged;
   for (const Requirement& each : curves.options.objectives) {
     const MetricEstimate value = line.lightest()->estimate(each.metric.name);
     const bool may_be_met = each.is_met_by(static_cast<std::uint64_t>(value.value >> fine_bits));
-    if (value.runs == 0 || (value.limited_runs > 0 && may_be_met == each.is_limit()))
-      return each.metric.name;
+    if (value.runs == 0 || (value.limited_runs > 0 && may_be_met == each.is_limit())) {
+      if (!unjudged) unjudged = each.metric.name;
+    } else if (!may_be_met) {
+      return std::nullopt;
+    }
   }
-  return std::nullopt;
+  return unjudged;
+}
+
+std::string within_text(const Curves& curves, const CurveLine& line) {
+  if (line.confirmed) return rate_text(load_within(line));
+  if (has_met_objective(line)) return "not confirmed";
+  return unjudged_metric(curves, line) ? "not judged" : "never";
 }
 
 std::string objective_headline(const Curves& curves) {
@@ -426,7 +431,7 @@ ResultTable line_table(const Curves& curves) {
          {"capacity_high", rate_cell(interval.high, "")},
          {"saturated", line.is_saturated},
          {"within_objective", objective_text(curves.options),
-          rate_cell(load_within(line), within_text(line))},
+          rate_cell(load_within(line), within_text(curves, line))},
          {"beyond_objective", rate_cell(load_beyond(line), "")},
          {"confirmation", confirmation_cell(curves, line)},
          {"bottleneck", "bottleneck", bottleneck_text(line)},
