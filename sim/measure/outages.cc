@@ -42,6 +42,12 @@ std::optional<Outage> longer_outage(const std::optional<Outage>& a,
   return end_outage(at);
 }
 
+const Outage* OutageTracker::record_other_success(Time at) {
+  if (!ongoing_) return nullptr;
+  has_succeeded_ = true;
+  return end_outage(open_ > 0 ? at : ongoing_->to);
+}
+
 const Outage* OutageTracker::end_outage(Time at) {
   ended_ = *ongoing_;
   ended_.to = at;

@@ -51,6 +51,8 @@ class OutageTracker {
   // Takes the events in the order of time. Returns the outage that the event ends, or null. The
   // pointer is valid until the next call.
   const Outage* record(RequestEvent event, Time at);
+  // Does the same for the success of a request whose beginning it has not been told.
+  const Outage* record_other_success(Time at);
 
   // The outage that has not ended yet. It lasts until `now`, or until its last request has failed.
   std::optional<Outage> ongoing(Time now) const;

@@ -112,8 +112,10 @@ def request_metrics(requests, endings, tags, workload, start, end):
         return metrics
     own = [dataclasses.replace(each, start=max(each.start, first)) for each in requests
            if is_selected(each, tags) or waits_at_start(each, tags, workload)]
+    others = [dataclasses.replace(each, start=each.end) for each in requests
+              if each.outcome == "ok" and has_tags(each, tags) and not is_selected(each, tags)]
     return metrics | {
-        "longest_outage_ns": longest_outage(own, end) if own else None,
+        "longest_outage_ns": longest_outage(own + others, end) if own else None,
         "last_failure_ns": max((min(each.end, end) for each in chosen if each.outcome != "ok"),
                                default=0)
         if any(is_selected(each, tags) for each in requests) else None}

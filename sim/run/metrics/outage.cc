@@ -38,7 +38,7 @@ MetricValue longest_outage(const MeasuredRun& run, const Metric& metric) {
   if (const std::optional<Outage>& longest = requests.longest_outage())
     return requests.is_down() ? unfinished_outage(longest->downtime())
                               : MetricValue::exact(longest->downtime());
-  if (!requests.selection().has_only_writes) return no_requests();
+  if (!requests.selection().has_only_writes) return no_requests(metric);
   return MetricValue{}.because("no_writes", "no operation changed data",
                                "add writes to workload.operations");
 }

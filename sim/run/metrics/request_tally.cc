@@ -13,8 +13,8 @@ void RequestTally::record(const HistoryLine& line) {
   if (open_before_span_ > 0) enter_span(line.at());
   if (selects(op)) {
     follow_outage(line);
-  } else if (op.invoked < selection_.span.from) {
-    follow_earlier_request(line);
+  } else if (!selection_.has_time(op.invoked)) {
+    follow_request_outside_span(line);
   }
   if (line.invocation || (end_ && op.number >= end_->begun)) return;
   const bool is_selected = selected_.add(op, line.failure);
@@ -33,15 +33,20 @@ void RequestTally::record(const HistoryLine& line) {
                    time_until_end(op));
 }
 
-void RequestTally::follow_earlier_request(const HistoryLine& line) {
+// A success shows that the service works, whenever its request began.
+[[gnu::noinline]] void RequestTally::follow_request_outside_span(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
-  if (!open_requests_.availability.weighs_by_time || !selection_.has_tags(op.operation, op.client))
-    return;
-  line.invocation ? ++open_before_span_ : --open_before_span_;
-  if (has_entered_span_) follow_outage(line);
+  if (!selection_.has_tags(op.operation, op.client)) return;
+  if (op.invoked < selection_.span.from && open_requests_.availability.weighs_by_time) {
+    line.invocation ? ++open_before_span_ : --open_before_span_;
+    if (has_entered_span_) follow_outage(line);
+  } else if (line.what() == RequestEvent::succeeded) {
+    const Outage* ended = outages_.record_other_success(line.at());
+    if (end_ && !end_->ended_outage && ended != nullptr) end_->ended_outage = *ended;
+  }
 }
 
-void RequestTally::enter_span(Time now) {
+[[gnu::noinline]] void RequestTally::enter_span(Time now) {
   if (has_entered_span_ || now < selection_.span.from) return;
   has_entered_span_ = true;
   for (std::uint64_t i = 0; i < open_before_span_; ++i)

@@ -77,7 +77,7 @@ class RequestTally {
     return open_requests_.availability.weighs_by_time && selection_.is_open_at_start(op);
   }
   void follow_outage(const HistoryLine& line);
-  void follow_earlier_request(const HistoryLine& line);
+  void follow_request_outside_span(const HistoryLine& line);
   void enter_span(Time now);
   Duration time_until_end(const ClientOperation& op) const;
 
