@@ -5,40 +5,24 @@
 namespace ballast {
 namespace {
 
-class DegradedShare final : public ListeningMetric {
- public:
-  using ListeningMetric::ListeningMetric;
-
-  void line(const HistoryLine& line) override {
-    const ClientOperation& op = *line.operation;
-    if (line.invocation || line.is_abandoned || !selection_.has_tags(op.operation, op.client) ||
-        !selection_.has_time(op.invoked))
-      return;
-    ++ended_;
-    degraded_ += op.is_degraded;
-  }
-
-  MetricValue value(const MeasuredRun&) const override {
-    return ended_ == 0 ? no_requests(metric_)
-                       : MetricValue::quotient(MetricUnit::share, degraded_, ended_);
-  }
-
- private:
-  std::uint64_t ended_ = 0;
-  std::uint64_t degraded_ = 0;
-};
+MetricValue degraded_share(const MeasuredRun& run, const Metric& metric) {
+  const RequestTally& tally = run.requests.of(metric);
+  const std::uint64_t ended = tally.requests().count();
+  return ended == 0 ? no_requests(metric)
+                    : MetricValue::quotient(MetricUnit::share, tally.degraded(), ended);
+}
 
 const RegisterMetric degraded_metric(
     {.info = {.name = "degraded",
               .unit = MetricUnit::share,
-              .summary = "The share of the ended requests that succeeded although an optional "
+              .summary = "The share of the requests that succeeded although an optional "
                          "call had failed. The tag outcome:degraded selects them.",
               .is_guardrail = true},
      .rank = 45,
      .tags = MetricTags::all_but_outcome,
      .is_on_demand = true,
      .is_called_for = has_optional_calls,
-     .make = make_listening<DegradedShare>});
+     .value = degraded_share});
 
 }  // namespace
 }  // namespace ballast

@@ -18,6 +18,7 @@ void RequestTally::record(const HistoryLine& line) {
   }
   if (line.invocation || (end_ && op.number >= end_->begun)) return;
   const bool is_selected = selected_.add(op, line.failure);
+  degraded_ += is_selected && op.is_degraded;
   if (is_selected && line.failure) {
     ++failures_[line.failure];
     failing_clients_.insert(op.client);

@@ -42,6 +42,7 @@ class RequestTally {
 
   const RequestSelection& selection() const { return selection_; }
   const Requests& requests() const { return selected_.requests; }
+  std::uint64_t degraded() const { return degraded_; }
   const FailureCounts& failures() const { return failures_; }
   const std::set<NodeId>& failing_clients() const { return failing_clients_; }
   // These two leave out what happens after the duration.
@@ -84,6 +85,7 @@ class RequestTally {
   RequestSelection selection_;
   SelectedRequests selected_;
   OpenRequests open_requests_;
+  std::uint64_t degraded_ = 0;
   FailureCounts failures_;
   std::set<NodeId> failing_clients_;
   std::uint64_t begun_ = 0;
