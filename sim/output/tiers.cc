@@ -53,12 +53,12 @@ bool any_tier_has(const std::vector<TierReport>& tiers, std::uint64_t TierInterv
 
 }  // namespace
 
-ResultTable tier_table(const std::vector<TierReport>& tiers, const Throughput& throughput) {
+ResultTable tier_table(const std::vector<TierReport>& tiers, std::uint64_t period_ns) {
   ResultTable table{"tiers"};
   const bool has_caches = any_tier_has(tiers, &TierInterval::lookups);
   const bool has_degraded = any_tier_has(tiers, &TierInterval::degraded);
   for (const TierReport& tier : tiers) {
-    ResultRow& row = table.rows.emplace_back(tier_row(tier, throughput.ns));
+    ResultRow& row = table.rows.emplace_back(tier_row(tier, period_ns));
     if (has_caches)
       row.emplace_back("hit_ratio", "hit ratio",
                        metric_cell(MetricUnit::share, tier.hit_ratio().number()));

@@ -10,8 +10,8 @@
 
 namespace ballast {
 
-// Returns a row for each tier. The rates refer to the same period as the clients' `throughput`.
-ResultTable tier_table(const std::vector<TierReport>& tiers, const Throughput& throughput);
+// Returns a row for each tier. The rates are means over `period_ns`.
+ResultTable tier_table(const std::vector<TierReport>& tiers, std::uint64_t period_ns);
 // Returns a row for each tier and interval, for tiers.csv.
 ResultTable tier_intervals(const std::vector<TierReport>& tiers);
 

@@ -196,8 +196,7 @@ void write_outages(JsonWriter& w, const Scenario& scenario, const RunOutcome& ou
 void write_request_tables(JsonWriter& w, const Scenario& scenario, const RunOutcome& outcome) {
   const ServiceReport& service = outcome.service;
   if (!service.tiers.empty())
-    w.key("tiers").raw(
-        list_cell(tier_table(service.tiers, outcome.metrics.requests.throughput).rows).json);
+    w.key("tiers").raw(list_cell(tier_table(service.tiers, service.asking_ns).rows).json);
   const NodeNames names = scenario.node_names();
   w.key("failures").raw(list_cell(failure_table(service.failures, names).rows).json);
   if (!service.phases.empty())

@@ -65,7 +65,9 @@ class RunProgressLine final : public RunListener {
 // After a violation, slow and failed requests would only distract from the story.
 std::vector<ResultTable> request_tables(const Scenario& scenario, const RunOutcome& outcome) {
   const ServiceReport& service = outcome.service;
-  std::vector<ResultTable> tables{tier_table(service.tiers, outcome.metrics.requests.throughput)};
+  std::vector<ResultTable> tables{tier_table(service.tiers, service.asking_ns)};
+  if (!service.tiers.empty() && scenario.measured_from() > Time{})
+    tables.front().footnotes.emplace_back("this table includes the warm-up");
   if (!outcome.violations.empty()) return tables;
   tables.push_back(phase_table(service.phases));
   ResultTable slowest = slow_request_table(explanation_of(outcome).slowest, scenario.node_names());

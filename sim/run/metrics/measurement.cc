@@ -111,6 +111,7 @@ Report Measurement::end_duration() {
   requests_ = copy ? copy->finish_open_requests() : estimate_open_requests(run_);
   service_report_ = service_report_of(measured_run());
   if (tier_meter_) service_report_.tiers = tier_meter_->reports(run_.world);
+  service_report_.asking_ns = requests_->all().requests().throughput.ns;
   spared_leader_group_size_ = spared_leader_group_size(run_, *service_);
   // The clients of a run that was cut short send no more, so its copy would stretch an outage.
   Report report = copy && !is_cut_short_ ? follow_bounds(*copy) : Report{};

@@ -23,6 +23,7 @@ struct ServiceReport {
   bool ends_in_failover = false;
   // This is empty unless a metric needs it, or some group calls another and the recorder wants it.
   std::vector<TierReport> tiers;
+  std::uint64_t asking_ns = 0;  // The clients have asked for this long, with the warm-up.
   // The rows add up to the failed requests, including those that were open at the end.
   std::vector<FailureRow> failures;
   std::vector<SelectedRequests> phases;  // See ClientMetrics::phases().

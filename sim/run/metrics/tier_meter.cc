@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <span>
 
-#include "sim/kernel/stream.h"
 #include "sim/scenario/tiers.h"
 
 namespace ballast {
@@ -38,9 +37,9 @@ TierMeter::TierMeter(const Scenario& scenario, RequestSelection selection)
   }
 }
 
-bool TierMeter::selects(const Occurrence& request, NodeId sender, const World& world) const {
-  const Command& command = payload_as<Request>(world.pools(), request.payload)->command;
-  return selection_.has_tags(command.operation, sender) && selection_.has_time(request.at);
+bool TierMeter::has_tags(const Occurrence& request, NodeId sender, const World& world) const {
+  const Command& command = world.pools().requests()[request.payload.slot].command;
+  return selection_.has_tags(command.operation, sender);
 }
 
 TierMeter::Tier* TierMeter::tier_of(NodeId node) {
@@ -104,7 +103,7 @@ void TierMeter::see_crash(Tier& tier, NodeId node) {
 
 void TierMeter::track_transit(const Occurrence& seen, const World& world) {
   if (seen.what == OccurrenceKind::sent && seen.payload.type == Pools::request_type) {
-    if (!selects(seen, seen.node, world)) return;
+    if (!has_tags(seen, seen.node, world)) return;
     const std::span arrivals = std::span(seen.delivery->at).first(seen.delivery->arrivals);
     in_transit_[seen.message] = {seen.peer, seen.at,
                                  arrivals.empty() ? Time::max() : std::ranges::min(arrivals)};
@@ -116,21 +115,22 @@ void TierMeter::track_transit(const Occurrence& seen, const World& world) {
   if (seen.what == OccurrenceKind::held_up) transit->due = seen.at;
   if (seen.what != OccurrenceKind::dropped) return;
   // Every tier loses its share of messages at random, which says nothing about its latency.
-  if (seen.reason != DropReason::lost &&
+  if (seen.reason != DropReason::lost && selection_.has_time(transit->arrival(seen.at)) &&
       selection_.has_outcome({FailureCause::of(FailureReason::timeout), seen.node}))
     ++tier_of(transit->to)->report.ended.failed;
   in_transit_.take(seen.message);
 }
 
 void TierMeter::see_request_received(Tier& tier, const Occurrence& seen, const World& world) {
-  const auto& requests = static_cast<const Pool<Request>&>(world.pools()[seen.payload]);
+  const Pool<Request>& requests = world.pools().requests();
   const Request& request = requests[seen.payload.slot];
   ++tier.present.attempts;
   tier.report.requests += tier.mark(request.id, &SeenRequests::arrived);
   const std::optional<Transit> transit = in_transit_.take(seen.message);
-  if (!tier.report.answers || !selects(seen, seen.peer, world)) return;
-  tier.unanswered[request.id].push_back({seen.node, requests.path(seen.payload.slot),
-                                         transit ? std::min(transit->due, seen.at) : seen.at});
+  const Time arrival = transit ? transit->arrival(seen.at) : seen.at;
+  if (!tier.report.answers || !has_tags(seen, seen.peer, world) || !selection_.has_time(arrival))
+    return;
+  tier.unanswered[request.id].push_back({seen.node, requests.path(seen.payload.slot), arrival});
 }
 
 // An answer belongs to the attempt at its node with its ticket. A store may answer from another
@@ -172,8 +172,10 @@ void TierMeter::end_interval(const World& world) {
 
 std::vector<TierReport> TierMeter::finish(const World& world) {
   if (world.now() > tiers_.front().present.from) end_interval(world);
-  for (const auto& [message, transit] : in_transit_)
-    tier_of(transit.to)->report.unanswered.record(world.now() - transit.sent);
+  for (const auto& [message, transit] : in_transit_) {
+    if (selection_.has_time(transit.arrival(world.now())))
+      tier_of(transit.to)->report.unanswered.record(world.now() - transit.sent);
+  }
   std::vector<TierReport> reports;
   for (Tier& tier : tiers_) {
     for (const auto& [request, arrivals] : tier.unanswered) {

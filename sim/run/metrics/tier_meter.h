@@ -2,6 +2,7 @@
 // service mesh does. So the figures mean the same for every algorithm and program.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -66,10 +67,12 @@ class TierMeter final : public RunListener {
     // The request reaches its machine then. A busy or frozen node receives it only later, and that
     // wait is part of its latency.
     Time due;
+
+    Time arrival(Time now) const { return std::min(due, now); }
   };
 
   std::vector<TierReport> finish(const World& world);
-  bool selects(const Occurrence& request, NodeId sender, const World& world) const;
+  bool has_tags(const Occurrence& request, NodeId sender, const World& world) const;
   Tier* tier_of(NodeId node);
   void read_queue(NodeId node, const World& world);
   void see_crash(Tier& tier, NodeId node);
