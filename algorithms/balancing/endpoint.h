@@ -283,6 +283,9 @@ class Endpoint : public Algorithm {
 
   State state() const { return {waiting_count(), in_flight() - waiting_count()}; }
   std::uint64_t queue_length() const { return waiting_count(); }
+  Ratio busy_share() const {
+    return {std::min<std::uint64_t>(jobs_in_service(), config_.concurrency), config_.concurrency};
+  }
   std::uint64_t priming_steps() const { return priming_ ? priming_->lookups() : 0; }
   static constexpr std::array metric_names = {queued_requests, busy_workers, blocked_workers};
   std::vector<NodeMetric> metrics(std::span<const NodeId>) const {

@@ -42,6 +42,7 @@
 //                                             holds, for budget.megabytes
 //   vector<NodeMetric> metrics(members) const what a monitor scrapes beyond its state (metric.h)
 //   uint64_t queue_length() const             the metric queued_requests, without making that list
+//   Ratio busy_share() const                  of its workers, for workers_utilisation
 //   uint64_t priming_steps() const            see AlgorithmConfig::begin_settled()
 #pragma once
 

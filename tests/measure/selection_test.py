@@ -38,6 +38,60 @@ def test_a_zone_selects_its_clients():
     assert metrics["p50{zone:far}_ns"] > metrics["p50{zone:near}_ns"] + 50e6
 
 
+def test_a_success_from_outside_the_span_ends_an_outage():
+    backlog = {"duration": "20s", "workload": {
+        "arrivals": {"periodic": "110/s"}, "timeout": "100s", "retry_after": None},
+        "nodes": {"app": {"algorithm": "endpoint", "config": {"service": "10ms"}}}}
+    ask(backlog | {"expect": {"longest_outage{from:10s}": "<20ms"}})
+    lost = backlog | {"faults": [{"at": "1s", "crash": 1, "for": "200ms"}]}
+    ask(lost | {"expect": {"longest_outage{to:1.1s}": "<250ms"}})
+    ask(lost | {"expect": {"longest_outage{to:1.1s}": "<200ms"}}, code=3)
+
+
+def tiers(optional=False, **config):
+    web = {"service": "1ms", "async": True, "calls": [{"to": "db", "optional": optional}]} | config
+    return {"duration": "10s", "workload": {"arrivals": {"periodic": "100/s"}}, "nodes": {
+        "web": {"algorithm": "endpoint", "config": web},
+        "db": {"algorithm": "endpoint", "config": {"service": "10ms", "concurrency": 4}}}}
+
+
+def test_the_rates_of_tiers_do_not_depend_on_the_warm_up():
+    rows = ask(tiers(), "--set", "workload.measure_from=8s")["tiers"]
+    assert [row["offered_load"] for row in rows] == pytest.approx([100, 100], abs=1)
+
+
+def test_an_attempt_at_a_frozen_tier_belongs_to_the_span_of_its_arrival():
+    frozen = tiers() | {"faults": [{"at": "2s", "for": "2s", "pause": "db"}]}
+    metrics = ask(frozen, "--metrics", "db.p99{from:2s,to:4s},db.p99{from:8s}")["metrics"]
+    assert metrics["db.p99{from:2s,to:4s}_ns"] > 1.9e9
+    assert metrics["db.p99{from:8s}_ns"] < 20e6
+
+
+def test_a_request_that_is_open_at_the_end_may_be_degraded():
+    late = tiers(optional=True) | {"faults": [{"at": "9s", "crash": "db"}]}
+    metrics = ask(late | {"expect": {"degraded": "<1%"}}, code=3)["metrics"]
+    assert metrics["degraded"] == pytest.approx(0.1, abs=0.01)
+
+
+@pytest.mark.parametrize("config, faults, share", [
+    ({}, [], 0.25),
+    ({"warm_up": {"factor": 3, "for": "1000s"}}, [], 0.75),
+    ({}, [{"at": "1s", "for": "1s", "slow_node": {"nodes": 1, "factor": 100}}], 0.345),
+    ({}, [{"at": "5s", "crash": 1}], 0.125)])
+def test_the_utilisation_of_workers_is_the_time_that_they_are_busy(config, faults, share):
+    scenario = tiers() | {"faults": faults}
+    del scenario["nodes"]["web"]
+    scenario["nodes"]["db"]["config"] |= config
+    metrics = ask(scenario, "--set", "workload.retry_after=null", "--metrics",
+                  "workers_utilisation")["metrics"]
+    assert metrics["workers_utilisation"] == pytest.approx(share, abs=0.01)
+
+
+def test_a_worker_that_waits_for_a_call_is_busy():
+    metrics = ask(tiers(**{"async": False}), "--metrics", "workers_utilisation")["metrics"]
+    assert metrics["workers_utilisation"] > 0.99
+
+
 def test_a_bound_on_an_empty_selection_is_undecided():
     require_reason(ask(RAFT | {"expect": {"p99{from:1h}": "<1s"}}, code=2), "no_requests")
 

@@ -201,6 +201,10 @@ class Hosted final : public Process {
       return length;
     }
   }
+  std::optional<Ratio> busy_share() const override {
+    if constexpr (requires { node_->busy_share(); }) return node_->busy_share();
+    return std::nullopt;
+  }
   std::uint64_t priming_steps() const override {
     if constexpr (requires { node_->priming_steps(); }) return node_->priming_steps();
     return 0;

@@ -180,6 +180,8 @@ class Process {
   virtual std::vector<NodeMetric> metrics(std::span<const NodeId> /*members*/) const { return {}; }
   // Equals the metric queued_requests, or 0. A run may ask for it after each step.
   virtual std::uint64_t queue_length(std::span<const NodeId> /*members*/) const { return 0; }
+  // The share of the node's workers that are busy now, if it has workers.
+  virtual std::optional<Ratio> busy_share() const { return std::nullopt; }
   // Grows while the node fills its caches; see AlgorithmConfig::begin_settled().
   virtual std::uint64_t priming_steps() const { return 0; }
   // Adds the visible state for livelock detection; see normalised_state.h.

@@ -86,6 +86,7 @@ class ProcessWrapper : public Process {
   std::uint64_t queue_length(std::span<const NodeId> members) const override {
     return inner_->queue_length(members);
   }
+  std::optional<Ratio> busy_share() const override { return inner_->busy_share(); }
   std::uint64_t priming_steps() const override { return inner_->priming_steps(); }
   void add_state_to(NormalisedState& shape) const override { inner_->add_state_to(shape); }
   std::string_view write_kind(std::uint64_t index) const override {
