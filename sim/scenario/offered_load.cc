@@ -184,7 +184,7 @@ std::string load_of(const Scenario& scenario) {
 std::optional<Note> overload_warning(const Scenario& scenario) {
   const OfferedLoad jobs = offered_load(scenario);
   if (!jobs.known() || jobs.offered < jobs.capacity) return std::nullopt;
-  return Note("overload", load_of(scenario) + ", so that queues grow for as long as clients wait");
+  return Note("overload", load_of(scenario) + ", so that queues grow until requests fail");
 }
 
 }  // namespace ballast
