@@ -163,6 +163,7 @@ std::optional<TimeStamp> parse_time_stamp(std::string_view text, std::string_vie
     // A spreadsheet rounds a long number to a form such as 1.73832E+12.
     constexpr std::size_t digits_of_seconds = 10;
     if (text.find_first_of("eE") <= digits_of_seconds) return std::nullopt;
+    if (text.ends_with(".0")) text.remove_suffix(2);  // Programs print a whole number so.
     return TimeStamp{*time, unit != "s" || text.find_first_not_of(decimal_digits) != text.npos};
   }
   return unit.empty() ? parse_since_1970(text, "s") : std::nullopt;

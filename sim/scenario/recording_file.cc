@@ -102,6 +102,7 @@ class RequestReader {
     std::uint32_t server;
     bool has_fraction;
     bool is_whole_request;
+    bool has_result;
     bool is_post;
     bool has_service() const { return service >= 0; }
     bool has_time_of_server() const { return has_service() && !is_whole_request; }
@@ -116,7 +117,7 @@ class RequestReader {
     rows_.push_back({each.stamp.ns, each.arrival.ns, each.forwarded.ns,
                      each.response ? each.response->ns : -1, keys_.of(key),
                      servers_.of(std::string(each.backend).append(each.server)), each.has_fraction,
-                     each.is_whole_request,
+                     each.is_whole_request, each.has_result,
                      each.method == "POST" || each.method == "PATCH" || each.method == "LOCK"});
   }
 
@@ -256,6 +257,12 @@ class RequestReader {
     if (own == good)
       return refuse(ErrorCode::no_data, "the proxy has answered every request itself");
     if (!account_for_servers(good - own)) return;
+    // A server may also log each request as it arrives.
+    if (std::ranges::any_of(rows_, &Row::has_result)) {
+      if (const auto others = std::erase_if(rows_, [](const Row& row) { return !row.has_result; }))
+        file_.note("log_lines_skipped", "skipped " + counted(others, "line") + " of ",
+                   " with neither a status nor a duration");
+    }
     // Where the log has the servers' times, a request without one was answered by the proxy.
     if (std::ranges::any_of(rows_, &Row::has_time_of_server)) {
       own += std::erase_if(rows_, [](const Row& row) {
@@ -281,14 +288,18 @@ class RequestReader {
         formatted("{} has no unit, and the log is in no format that gives one; {}{}",
                   in_quotes(each.lacks_unit), file_.advice_to_name("service=:ms"),
                   parse_measured(each.lacks_unit, "s")
-                      ? ". If it is no time, " + std::string(formats_advice)
+                      ? formatted(". {} instead. If it is no time, {}",
+                                  each.lacks_unit.contains('.') ? "nginx's $request_time takes :s"
+                                                                : "Apache's %D takes :us",
+                                  formats_advice)
                       : ""));
   }
 
   void refuse_unknown_times() {
     file_.problems().add(
         ErrorCode::wrong_value, file_.at(),
-        "the times of the line fit no known format; " + std::string(formats_advice));
+        "the times of the line fit no known format; " + std::string(formats_advice) +
+            ". Write $request_time or $upstream_response_time where such a time stands");
   }
 
   void account_for_service_times(std::string_view needed) {
@@ -298,29 +309,52 @@ class RequestReader {
         return refuse(ErrorCode::missing_response_times, "the log has no response times" + advice);
       file_.note("log_without_response_times", "",
                  " has no response times, so requests arrive when they ended" + advice);
-    } else if (!options_.workers) {
+      return;
+    }
+    if (const auto unanswered = std::ranges::count(rows_, false, &Row::has_service)) {
+      file_.note(
+          "log_requests_without_times",
+          formatted("{} of the {} requests in ",
+                    with_commas(static_cast<std::uint64_t>(unanswered)), with_commas(rows_.size())),
+          " have no time of an answer, as after a timeout, so the times of the others "
+          "stand in for them");
+    }
+    if (!options_.workers) {
       file_.note("log_includes_waiting", "the service times of ",
                  " include the waiting at the servers; to take it out, set workers (import: "
                  "--concurrency) to the number of requests that a server serves at once");
     }
   }
 
-  // Stamps in whole seconds would make a burst of each second.
+  // Stamps in whole seconds would make a burst of each second. A finer clock also shows a whole
+  // second by chance, but not for a quarter of many requests: those of the file, or of a busy
+  // second.
   void spread_within_seconds() {
-    if (std::ranges::any_of(rows_, &Row::has_fraction)) return;
-    is_coarse_ = true;
-    std::ranges::stable_sort(rows_, {}, &Row::stamp);
+    if (std::ranges::all_of(rows_, &Row::has_fraction)) return;
+    constexpr std::int64_t second = 1'000'000'000, many = 8;
+    const bool is_usual =
+        4 * std::ranges::count(rows_, false, &Row::has_fraction) > std::ssize(rows_);
+    const auto is_same_second = [](const Row& a, const Row& b) {
+      return a.stamp / second == b.stamp / second;
+    };
+    bool has_spread = is_coarse_ = std::ranges::none_of(rows_, &Row::has_fraction);
+    std::ranges::stable_sort(rows_, {},
+                             [](const Row& row) { return std::pair(row.stamp, row.has_fraction); });
     for (auto first = rows_.begin(); first != rows_.end();) {
-      const auto end = std::find_if(first, rows_.end(),
-                                    [&](const Row& row) { return row.stamp != first->stamp; });
-      for (auto row = first; row != end; ++row) {
-        const Duration offset{(row - first) * std::int64_t{1'000'000'000} / (end - first)};
-        row->stamp = saturating_add(Time{row->stamp}, offset).ns;
+      const auto end = std::ranges::find_if_not(
+          first, rows_.end(), [&](const Row& row) { return is_same_second(row, *first); });
+      const std::int64_t whole = std::ranges::find(first, end, true, &Row::has_fraction) - first;
+      const bool is_no_chance = 4 * whole > end - first && (is_usual || whole >= many);
+      for (std::int64_t i = 1; i < whole && is_no_chance; ++i) {
+        first[i].stamp = saturating_add(Time{first[i].stamp}, Duration{i * second / whole}).ns;
+        has_spread = true;
+        is_coarse_ |= first[i].has_service();
       }
       first = end;
     }
-    file_.note("log_has_whole_seconds", "",
-               " has whole seconds only, so the requests of each second are spread evenly");
+    if (has_spread)
+      file_.note("log_has_whole_seconds", "",
+                 " has times in whole seconds, so the requests of each second are spread evenly");
   }
 
   // A server takes requests in the order of their arrival, each when the first worker is free.

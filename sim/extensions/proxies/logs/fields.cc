@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/base/measured.h"
@@ -64,6 +65,7 @@ struct NginxField {
   std::string_view name;
   std::string_view value;
   bool has_label = false;
+  bool is_quoted = false;
 };
 
 // Takes VALUE, NAME=VALUE or a label and its VALUE, with or without quotes. Of the list that
@@ -82,6 +84,7 @@ NginxField take_field(std::string_view& rest) {
   }
   if (rest.starts_with('"')) {
     rest.remove_prefix(1);
+    field.is_quoted = true;
     field.value = take_until(rest, '"');
     field.value.remove_prefix(field.value.rfind(' ') + 1);
     take_until(rest, ' ');
@@ -98,6 +101,10 @@ NginxField take_field(std::string_view& rest) {
                                      !parse_date(take_until(later, ' ')))
     field.value = {field.value.begin(), take_until(rest, ' ').end()};
   return field;
+}
+
+bool is_time_of_nginx(std::string_view text) {
+  return text.size() > 4 && text.find('.') == text.size() - 4 && parse_measured(text, "s");
 }
 
 }  // namespace
@@ -164,20 +171,23 @@ bool LineFields::set(Field field, std::string_view text) {
 }
 
 // BYTES "REFERRER" "AGENT" FIELDS. Without names, only the guide's layout is known: the request's
-// time and then the upstream's, as nginx writes its times. Any other number is one of these times
-// if it has a unit, and must get one if the line has no time besides.
+// time, and after it the upstream's time or $msec, as nginx writes them. One time alone is no
+// layout, since other programs append milliseconds in the same way. Any other number is one of
+// these times if it has a unit, and must get one if the line has no time besides.
 bool LineFields::set_further_fields(std::string_view rest) {
   take_until(rest, ' ');
   for (int i = 0; i < 2 && rest.starts_with('"'); ++i) take_field(rest);
   std::vector<std::string_view> times;
   std::vector<std::string_view> numbers;
   bool has_other_time = false;  // Its label is unknown.
+  bool is_layout = false;
+  bool is_time_quoted = false;
   while (!rest.empty()) {
-    const auto [name, value, has_label] = take_field(rest);
-    const bool is_of_nginx =
-        value.size() > 4 && value.find('.') == value.size() - 4 && parse_measured(value, "s");
-    if (is_of_nginx && set({end}, value)) continue;  // $msec
-    if ((name.empty() || name == "ua") && is_server_address(value)) {
+    const auto [name, value, has_label, is_quoted] = take_field(rest);
+    const bool is_of_nginx = is_time_of_nginx(value);
+    if (is_of_nginx && set({end}, value)) {  // $msec
+      is_layout |= !times.empty();
+    } else if ((name.empty() || name == "ua") && is_server_address(value)) {
       set({server}, value);
     } else if (!name.empty()) {
       const Field field = field_named(name);
@@ -187,10 +197,19 @@ bool LineFields::set_further_fields(std::string_view rest) {
       } else if (field.role != further) {
         set(field, value);
       }
+    } else if (is_of_nginx || parse_measured(value)) {
+      is_layout |= !times.empty();
+      is_time_quoted = is_quoted;
+      times.push_back(value);
+    } else if (value == "-") {  // the time of an upstream that nginx has not asked
+      is_layout |= !times.empty() && is_quoted == is_time_quoted;
     } else if (parse_measured(value, "ns")) {
-      (is_of_nginx || parse_measured(value) ? times : numbers).push_back(value);
+      numbers.push_back(value);
     }
   }
+  has_unnamed_times_ = !times.empty();
+  if (!is_layout && !has(upstream) && !times.empty() && !parse_measured(times.front()))
+    numbers.append_range(std::exchange(times, {}));
   if (times.empty() && !has(total) && !has(upstream) && !numbers.empty()) {
     has_unknown_times_ = numbers.size() > 1;
     set({.role = total, .name = numbers.front()}, numbers.front());
@@ -198,7 +217,6 @@ bool LineFields::set_further_fields(std::string_view rest) {
     if (!numbers.front().contains('.')) std::swap(at(start), at(end));
   }
   for (const std::string_view each : times) set({has(total) ? upstream : total, "s"}, each);
-  has_unnamed_times_ = !times.empty();
   has_unknown_times_ |= has_other_time && !has(total) && !has(upstream);
   // nginx rounds each of its times on its own.
   has_unknown_times_ |= times.size() > 2 || (times.size() == 2 && at(total).time &&
@@ -246,6 +264,7 @@ std::optional<LoggedRequest> LineFields::request() const {
   out.has_unknown_times = has_unknown_times_;
   out.has_unnamed_times = has_unnamed_times_;
   out.is_error = text(status).starts_with('5');
+  out.has_result = has(status) || has(total) || has(upstream);
   out.backend = word(backend);
   out.server = word(server);
   out.client = word(client);
