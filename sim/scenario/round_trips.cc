@@ -29,10 +29,12 @@ bool is_unmeasured(std::string_view cell) {
   return std::ranges::contains(unmeasured, lower(cell));
 }
 
-// Nothing if the time was not measured, or is wrong.
-std::optional<Duration> round_trip_in(Table& table, const Column& column) {
+// Nothing if the time was not measured, or is wrong. Between two places, 0 stands for a lost ping
+// or for the empty half of a matrix.
+std::optional<Duration> round_trip_in(Table& table, const Column& column, bool is_within_place) {
   if (is_unmeasured(table.cell(column.index))) return {};
   const std::optional<Duration> time = table.duration(column, "rtt");
+  if (time == Duration{} && !is_within_place) return {};
   if (time > longest_delay) table.wrong(column.index, "a round trip of at most a day");
   return time > longest_delay ? std::nullopt : time;
 }
@@ -44,7 +46,11 @@ bool mentions_other_unit(std::string_view text) {
   const auto are_joined = [&](char a, char b) {
     return letters.contains(a) && letters.contains(b);
   };
-  for (const auto& each : lower(text) | std::views::chunk_by(are_joined)) {
+  std::string words = lower(text);
+  constexpr std::string_view region = " us-";  // as in us-east-1
+  for (std::size_t at = 0; (at = words.find(region, at)) != words.npos;)
+    words.replace(at, region.size(), " ");
+  for (const auto& each : words | std::views::chunk_by(are_joined)) {
     std::string_view word(each);
     while (word.starts_with('\'')) word.remove_prefix(1);
     const std::string_view unit = unit_named(word.substr(0, word.find('\'')));
@@ -81,7 +87,8 @@ RoundTrips read_pings(RecordingLines& file, Table& table, const Column& from, co
   const std::optional<Column> unit = table.find(std::array<std::string_view, 2>{"unit", "units"});
   while (table.next()) {
     if (unit) time->unit = unit_named(lower(table.cell(unit->index)));
-    if (const std::optional<Duration> ping = round_trip_in(table, *time))
+    const bool is_within_place = lower(table.cell(from.index)) == lower(table.cell(to.index));
+    if (const std::optional<Duration> ping = round_trip_in(table, *time, is_within_place))
       pings[{name_in(from), name_in(to)}].push_back(*ping);
   }
   RoundTrips matrix;
@@ -127,7 +134,7 @@ RoundTrips read_matrix(RecordingLines& file, Table& table, std::string_view titl
   const std::string_view unit = unit_of_matrix(file, table, titles);
   if (unit.empty()) {
     file.problems().add(ErrorCode::wrong_value, file.at(),
-                        "the title or the first heading leaves the unit in doubt; " +
+                        "a title, a remark or the first heading leaves the unit in doubt; " +
                             file.advice_to_name("rtt=:ms"));
     return {};
   }
@@ -147,7 +154,7 @@ RoundTrips read_matrix(RecordingLines& file, Table& table, std::string_view titl
     }
     add_name(sender, table.at(0), senders, file.problems());
     for (std::size_t i = 1; i < headings.size(); ++i) {
-      if (const auto time = round_trip_in(table, {i, unit}))
+      if (const auto time = round_trip_in(table, {i, unit}, sender == headings[i]))
         matrix.times[{sender, headings[i]}] = *time;
     }
   }
@@ -165,10 +172,23 @@ bool has_only_names(RecordingLines& file) {
   return !table.is_title() && std::ranges::all_of(table.headings() | std::views::drop(1), is_name);
 }
 
+// Returns the comments and footers, which may state the unit as a title does. A footer is a row
+// that has only some words in its first cell.
+std::string remarks_in(std::string_view text) {
+  std::string remarks;
+  for (const auto& each : text | std::views::split('\n')) {
+    const std::string_view line(each);
+    const std::size_t end = line.find_first_of(",;\t");
+    const bool is_footer =
+        line.substr(0, end).contains(' ') && line.find_first_not_of(",;\t\r", end) == line.npos;
+    if (line.starts_with('#') || is_footer) remarks.append(line) += '\n';
+  }
+  return remarks;
+}
+
 // `ahead` reads the same text.
-RoundTrips read_either_form(RecordingLines& file, RecordingLines& ahead) {
+RoundTrips read_either_form(RecordingLines& file, RecordingLines& ahead, std::string titles) {
   ahead.next();
-  std::string titles;
   while (file.next()) {
     const bool has_next_line = ahead.next();
     Table table(file);
@@ -207,7 +227,7 @@ std::optional<RoundTrips> read_round_trips(std::string_view text, const std::str
   file.allow_roles(std::array<std::string_view, 3>{"from", "to", "rtt"});
   Problems ignored;
   RecordingLines ahead(name, ignored, notes, text);
-  RoundTrips matrix = read_either_form(file, ahead);
+  RoundTrips matrix = read_either_form(file, ahead, remarks_in(text));
   if (matrix.places.empty() && problems.count() == problems_before) {
     problems.add(ErrorCode::syntax, file.at(),
                  "expected a header such as \"from,east,west\", and a line for each zone");
