@@ -50,7 +50,8 @@ class RecordingLines final : public RecordingFile {
   // Whether the user has named a column, and not only a unit.
   bool has_named_columns() const;
   // Returns the advice to append `words`, such as "service=took:ms", to the name of the file.
-  // It ends with the first rows, so that the user can choose the words.
+  // It keeps the other columns that the user has named, and ends with the first rows, so that the
+  // user can choose the words.
   std::string advice_to_name(const std::string& words) const;
 
   // Why the file could not be read to its end, or empty.

@@ -68,6 +68,11 @@ class RepeatedWork {
   Duration parent_end_;
 };
 
+bool names_summary(std::string_view cell) {
+  constexpr std::string_view names[] = {"total", "grand total", "sum", "average", "mean"};
+  return std::ranges::contains(names, lower(cell));
+}
+
 class RequestTable {
  public:
   RequestTable(RecordingLines& file, Table& table, const RequestFormat& format)
@@ -104,7 +109,8 @@ class RequestTable {
           is_named(role)
               ? "no column is called " + in_quotes(file_.named(role)->column)
               : formatted("no column is called \"{}\" or \"{}_ns\"; to use another, {}", role, role,
-                          file_.advice_to_name(formatted("{}=COLUMN:ms", role))));
+                          file_.advice_to_name(role == "at" ? "at=COLUMN"
+                                                            : formatted("{}=COLUMN:ms", role))));
     }
     return file_.problems().count() == errors;
   }
@@ -120,12 +126,17 @@ class RequestTable {
         file_.skip_column(table_.headings()[i]);
     }
     if (is_at(key_, 0)) table_.allow_hash_in_first_column();
+    const bool has_labels = !result.is_log && !is_at(at_, 0) && !is_at(service_, 0) &&
+                            !is_at(key_, 0) && !is_at(server_, 0);
+    std::optional<Position> summary;  // It is set if the latest row sums up the others.
     RepeatedWork repeated(table_);
     bool has_whole_seconds = false, has_fractions = false;
     while (table_.next()) {
       // k6 declares a metric in a row of its kind that has no values.
       const bool is_declaration = kind_ && cell(at_).empty() && cell(service_).empty();
       if (cell(kind_) != format_.kind_of_requests || is_declaration) continue;
+      if (has_labels)
+        summary = names_summary(table_.cell(0)) ? std::optional(table_.at(0)) : std::nullopt;
       const std::optional<LoggedRequest> each =
           result.is_log && cell(at_).empty() ? std::nullopt : std::optional(request());
       if (!each || (result.is_log && repeated.includes(*each))) {
@@ -135,6 +146,10 @@ class RequestTable {
       if (each->response > Duration{})
         (each->response->ns % 1'000'000'000 == 0 ? has_whole_seconds : has_fractions) = true;
       sink(*each, result.is_log);
+    }
+    if (summary) {
+      file_.problems().add(ErrorCode::wrong_value, *summary,
+                           "the last row sums up the others, and is no request; delete it");
     }
     // Caddy's duration_format may choose a smaller unit, and the log does not say so.
     if (format_.unit == "s" && file_.named("service") == nullptr && has_whole_seconds &&
@@ -191,10 +206,17 @@ class RequestTable {
       each.has_fraction = stamp->has_fraction;
       return;
     }
-    table_.wrong(at_->index,
-                 "a duration such as \"250ms\", seconds since 1970, or a time such as "
-                 "2025-01-31T12:00:00.250Z; for other numbers, " +
-                     file_.advice_to_name(formatted("at={}:ms", table_.headings()[at_->index])));
+    std::string expected =
+        "a duration such as \"250ms\", seconds since 1970, or a time such as "
+        "2025-01-31T12:00:00.250Z";
+    const bool is_number = parse_measured(text, "ns").has_value();
+    if (is_number && text.contains("E+")) {
+      expected += ", with all its digits; a spreadsheet has rounded this one";
+    } else if (is_number) {
+      expected += "; for other numbers, " +
+                  file_.advice_to_name(formatted("at={}:ms", table_.headings()[at_->index]));
+    }
+    table_.wrong(at_->index, expected);
   }
 
   RecordingLines& file_;

@@ -28,6 +28,17 @@ bool is_blank(const std::vector<std::string>& cells) {
   return std::ranges::all_of(cells, &std::string::empty);
 }
 
+// Syslog and Docker Compose put a prefix before each line, which ends in ": " or "| ".
+std::optional<Value> object_in(std::string_view line) {
+  const std::size_t start = line.find('{');
+  const std::string_view prefix = line.substr(0, start);
+  const bool is_prefix = prefix.find_first_not_of(" \t") == prefix.npos || prefix.ends_with(": ") ||
+                         prefix.ends_with("| ");
+  if (start == line.npos || !is_prefix) return std::nullopt;
+  Problems ignored;
+  return parse_limited_json(line.substr(start), "", ignored);
+}
+
 }  // namespace
 
 std::string plain_heading(std::string_view heading) {
@@ -41,9 +52,7 @@ std::string plain_heading(std::string_view heading) {
 }
 
 Table::Table(RecordingLines& file, std::string_view headings) : file_(file) {
-  Problems ignored;
-  const std::optional<Value> object =
-      file.line().starts_with('{') ? parse_limited_json(file.line(), "", ignored) : std::nullopt;
+  const std::optional<Value> object = object_in(file.line());
   is_json_ = object.has_value();
   is_at_first_row_ = is_json_ || !headings.empty();
   if (is_json_) {
@@ -120,9 +129,7 @@ void Table::add_members(const Value& object, const std::string& prefix) {
 bool Table::read_object() {
   cells_.assign(std::max<std::size_t>(headings_.size(), 1), {});
   if (file_.line().starts_with('#')) return false;
-  Problems ignored;
-  const std::optional<Value> object = parse_limited_json(file_.line(), "", ignored);
-  if (object && object->is(Value::Kind::object)) {
+  if (const std::optional<Value> object = object_in(file_.line())) {
     add_members(*object, "");
     return !object->children.empty();
   }

@@ -126,12 +126,59 @@ def test_the_format_of_a_tool_gives_its_unit(tool, folder):
 
 
 @pytest.mark.needs("proxies")
+def test_the_prefix_of_syslog_hides_no_format(folder):
+    lines = TOOLS["caddy"].splitlines(keepends=True)
+    prefixed = "".join("Jan 31 12:00:00 web caddy[812]: " + each for each in lines)
+    assert played(folder, prefixed) == REQUESTS
+    errors(folder, '{"at": "1s"}\n// {"at": "2s"}\n')
+
+
 def test_the_error_for_a_missing_unit_has_the_words_that_mend_it(folder):
     log = lines_of({"timestamp": iso(at + took), "uri": path, "latency": took / 1000}
                    for at, took, path in REQUESTS)
     error, = errors(folder, log)
     name, = [each for each in error["message"].split('"') if each.startswith("r.txt#")]
     assert played(folder, log, name) == REQUESTS
+
+
+@pytest.mark.parametrize("stamp", ["Total", "03/02/2026 10:00:00 AM", "1.77245E+12"])
+def test_an_error_offers_a_unit_only_where_one_helps(stamp, folder):
+    error, = errors(folder, f"at,service_ms\n{stamp},20\n")
+    assert "#at=" not in error["message"]
+
+
+def test_advice_keeps_the_columns_that_are_named(folder):
+    text = f"timestamp,took\n{EPOCH_MS // 1000}.5,20\n{EPOCH_MS // 1000 + 1}.5,30\n"
+    error, = errors(folder, text, "r.txt#at=timestamp,service=took")
+    assert '"r.txt#at=timestamp,service=took:ms"' in error["message"]
+
+
+def test_a_row_of_totals_is_no_request(folder):
+    error, = errors(folder, "row,at,service\n1,1s,20ms\n2,2s,20ms\nTotal,3s,40ms\n")
+    assert error["line"] == 4
+    assert len(played(folder, "op,at,service,key\nsum,1s,2ms,a\n/total,2s,2ms,a\n")) == 2
+
+
+@pytest.mark.parametrize("whole", ["", ".0"])
+def test_whole_seconds_are_spread_also_beside_finer_times(whole, folder):
+    second = EPOCH_MS // 1000
+    stamps = [f"{second}{whole}"] * 4 + [f"{second + 1}{whole}"] * 2
+    stamps += [f"{second + 1}.{tenth}" for tenth in range(1, 10)]
+    rows = played(folder, "at,service,key\n" + "".join(f"{each},1ms,a\n" for each in stamps))
+    assert [row[0] // 1000 for row in rows[:7]] == [0, 250, 500, 750, 1000, 1000, 1100]
+
+
+def test_a_fine_clock_may_show_a_whole_second_by_chance(folder):
+    stamps = [f"{EPOCH_MS / 1000 + tenths / 10:.1f}" for tenths in (0, 0, *range(11, 20))]
+    rows = played(folder, "at,service,key\n" + "".join(f"{each},1ms,a\n" for each in stamps))
+    assert [row[0] for row in rows[:2]] == [0, 0]
+
+
+def test_a_line_that_only_announces_a_request_is_none(folder):
+    log = lines_of(each for at in (0, 500) for each in (
+        {"time": EPOCH_MS + at, "req": {"method": "GET", "url": "/a"}},
+        {"time": EPOCH_MS + at + 20, "url": "/a", "responseTime": 20}))
+    assert played(folder, log, "r.txt#service=:ms") == [(0, 20_000, "/a"), (500_000, 20_000, "/a")]
 
 
 def test_an_error_shows_the_first_rows_without_their_texts(folder):
@@ -336,6 +383,21 @@ def test_pings_may_have_a_column_of_units_but_no_empty_zone(folder):
     delay_between_zones(folder, "from,to,rtt\neast,west,200\n,west,60\n", code=65)
 
 
+def test_a_remark_that_names_another_unit_leaves_the_unit_in_doubt(folder):
+    matrix = "from,east,west\neast,0,62\n"
+    delay_between_zones(folder, "# RTT in us\n" + matrix, code=65)
+    delay_between_zones(folder, "# round trips in microseconds\n" + matrix, code=65)
+    delay_between_zones(folder, matrix + "All times in microseconds,,\n", code=65)
+    assert delay_between_zones(folder, "# from us-east-1, in milliseconds\n" + matrix) == "31ms"
+
+
+def test_zero_between_two_zones_is_no_measurement(folder):
+    pings = "from,to,avg\neast,west,0\neast,west,0\n"
+    assert delay_between_zones(folder, pings + "east,west,62\n") == "31ms"
+    assert delay_between_zones(folder, "from,east,west\neast,0,62\nwest,0,0\n") == "31ms"
+    delay_between_zones(folder, pings + "east,east,1\nwest,west,1\n", code=65)
+
+
 def fitted(folder, text, code=(0, 2)):
     (folder / "m.csv").write_text(text)
     (folder / "s.json").write_text(json.dumps({
@@ -353,8 +415,9 @@ def test_the_headings_of_fit_give_units(text, folder):
 
 
 @pytest.mark.parametrize("text", ["clients,throughput (kops/s)\n1,1\n",
-                                  "load (1000/s),p95\n0.5,2ms\n"])
-def test_fit_refuses_a_multiple_of_a_unit(text, folder):
+                                  "load (1000/s),p95\n0.5,2ms\n",
+                                  "clients,throughput,latency\n1,50,20ms\n"])
+def test_fit_refuses_a_doubtful_heading(text, folder):
     assert len(json.loads(fitted(folder, text, 65).stdout)["errors"]) == 1
 
 

@@ -88,6 +88,11 @@ class MeasurementReader {
         problems_.add(ErrorCode::duplicate, table_.at(i),
                       "the column " + in_quotes(heading.name) + " appears twice");
       }
+      if (plain_heading(split_off_unit(heading.name).name) == "latency") {
+        problems_.add(ErrorCode::wrong_value, table_.at(i),
+                      "\"latency\" may be a metric or a setting; call the column \"mean\", "
+                      "\"p50\" or \"network.latency\"");
+      }
       headings_.push_back(heading);
     }
     if (std::ranges::none_of(headings_, is_load, &NamedHeading::name)) {
