@@ -49,9 +49,10 @@ struct Transit {
   std::vector<Time>& late;  // replays
   // For each copy, its arrival less its delay on this link.
   std::array<Time, Delivery::most> entered{now, now, now, now};
-  Duration wait{};        // until it has left the link's queues
-  Duration sending{};     // the part of `wait` in which it is being sent
-  std::uint64_t key = 0;  // of the streams of the present condition
+  Duration wait{};     // until it has left the link's queues
+  Duration sending{};  // the part of `wait` in which it is being sent
+  std::uint64_t seed = 0;
+  std::uint64_t identity = 0;  // of the present condition
 
   void lose(DropReason reason) {
     delivery.arrivals = 0;
@@ -59,10 +60,16 @@ struct Transit {
   }
 
   // The condition's random word number `which` for this message: each kind of decision has its own.
-  std::uint64_t drawn(std::uint64_t which) const { return draw(key ^ flow, number * 4 + which); }
-  void pass(LinkFault& fault, std::uint64_t seed) {
-    const std::uint64_t link = std::uint64_t{from.value} << 32 | to.value;
-    key = stream_key(seed, Purpose::link_condition, mix(fault.identity ^ mix(link)));
+  // It is inlined, so that a constant delay does not pay for it.
+  [[gnu::always_inline]] std::uint64_t drawn(std::uint64_t which) const {
+    const std::uint64_t key =
+        stream_key(seed, Purpose::link_condition, mix(identity ^ mix(link_number())));
+    return draw(key ^ flow, number * 4 + which);
+  }
+  std::uint64_t link_number() const { return std::uint64_t{from.value} << 32 | to.value; }
+  void pass(LinkFault& fault) {
+    const std::uint64_t link = link_number();
+    identity = fault.identity;
     std::visit(
         [&]<class Condition>(const Condition& held) {
           bool has_acted = false;
@@ -256,13 +263,14 @@ void Network::impair(NodeId from, NodeId to, std::uint64_t number, Time now, std
   std::vector<Time> late;
   Time dequeued = now;
   const auto pass = [&](Transit& transit) {
+    transit.seed = seed_;
     // Successive faults often have the same links.
     std::uint64_t links = LinkSet().digest();
     bool acts_here = false;
     for (LinkFault& fault : faults_) {
       if (std::exchange(links, fault.links.digest()) != fault.links.digest())
         acts_here = condition_acts_on(fault.links, transit.from, transit.to);
-      if (acts_here && fault.condition) transit.pass(fault, seed_);
+      if (acts_here && fault.condition) transit.pass(fault);
     }
     dequeued = std::max(saturating_add(dequeued, transit.sending), now + transit.wait);
   };
