@@ -49,10 +49,10 @@ struct Transit {
   std::vector<Time>& late;  // replays
   // For each copy, its arrival less its delay on this link.
   std::array<Time, Delivery::most> entered{now, now, now, now};
-  Duration wait{};     // until it has left the link's queues
-  Duration sending{};  // the part of `wait` in which it is being sent
+  Duration wait{};     // The message needs this long to leave the link's queues.
+  Duration sending{};  // It is being sent for this part of `wait`.
   std::uint64_t seed = 0;
-  std::uint64_t identity = 0;  // of the present condition
+  std::uint64_t identity = 0;  // This is the LinkFault::identity of the present condition.
 
   void lose(DropReason reason) {
     delivery.arrivals = 0;

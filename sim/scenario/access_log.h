@@ -21,7 +21,7 @@ struct LoggedRequest {
   bool is_whole_request = false;     // `response` is the proxy's time, for want of the server's
   bool is_own_answer = false;        // the proxy asked no server
   bool is_error = false;             // the status is 5xx
-  bool has_result = true;            // the line has a status or a duration
+  bool has_result = true;            // The line has a status or a duration.
   // If the log has a duration whose unit is unknown, this names its field.
   std::string_view lacks_unit;
   bool has_unknown_times = false;       // Its further fields fit no known format.
