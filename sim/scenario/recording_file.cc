@@ -289,7 +289,7 @@ class RequestReader {
                   in_quotes(each.lacks_unit), file_.advice_to_name("service=:ms"),
                   parse_measured(each.lacks_unit, "s")
                       ? formatted(". {} instead. If it is no time, {}",
-                                  each.lacks_unit.contains('.') ? "nginx's $request_time takes :s"
+                                  each.lacks_unit.contains('.') ? "nginx's times take :s"
                                                                 : "Apache's %D takes :us",
                                   formats_advice)
                       : ""));

@@ -15,6 +15,9 @@ constexpr RequestFormat known_formats[] = {
     // Traefik's common format.
     {R"($remote_addr - $_ [$start_time] "$request" $status $_ "$_" "$_" $_ "$_" )"
      R"("$upstream_addr" ${duration_ms}ms)"},
+    // The default of ingress-nginx.
+    {R"($remote_addr - $_ [$time_local] "$request" $status $_ "$_" "$_" $_ $request_time [$_] )"
+     "[$_] $upstream_addr $_ $upstream_response_time $_"},
     // nginx's combined format, with whatever fields follow it.
     {R"($remote_addr - $_ [$time] "$request" $status $further_fields)"},
     {R"($remote_addr - $_ [$time] "$request" $status)"},

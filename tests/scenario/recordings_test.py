@@ -151,7 +151,7 @@ class Logs(RecordingCase):
         require_note(self.validated, "log_without_response_times", "log_format")
         require_error(self.errors(text, {"recorded": "r.log"}), "missing_response_times",
                       "log_format")
-        timed = text.replace("\n", " 0.020 0.020\n")
+        timed = text.replace("\n", " rt=0.020 urt=0.020\n")
         self.assertEqual(self.play(timed)[1], (250, 20, "/"))
         require_error(self.errors(timed, workers=1), "wrong_value", "workers", "$msec")
 
@@ -162,10 +162,14 @@ class Logs(RecordingCase):
         for fields in (" 18.4ms", " 18.400 ms", " 18.400 msec", " 512 0.018400s"):
             self.assertEqual(self.play(line(fields)), [(0, 18.4, "/")])
         ingress = " 90 0.090 [default-web-80] [] 10.0.0.1:80 5 0.040 200 abc"
-        for fields in (" 0.090 0.040", " 0.040 -", ' "0.040" "-"', f" 0.040 {EPOCH}.500", ingress):
+        for fields in (f" 0.090 0.040 - {EPOCH}.500", f" 0.040 {EPOCH}.500", ingress):
             self.assertEqual(self.play(line(fields)), [(0, 40, "/")])
-        for other in '"-"', "cache=-", "uct=0.001", "example.com:443":
+        for other in '"-"', "-", "foo -", "cache=-", "uct=0.001", "example.com:443":
             require_error(self.errors(line(" 18.400 " + other)), "wrong_value", "#service=:ms")
+        for fields, unit in (" 18.400 12.100", "ms"), (' "0.020" "0.012" 10.0.0.1:80', "s"):
+            require_error(self.errors(line(fields)), "wrong_value", "#service=:ms")
+            request, = self.play(line(fields), requests=f"r.log#service=:{unit}")
+            self.assertEqual(round(request[1]), 12)
         for number, unit in (("18.4", "ms"), ("18.400", "ms"), ("18400", "us"), ("0.0184", "s")):
             require_error(self.errors(line(" " + number)), "wrong_value", number, "#service=:ms")
             self.assertEqual(self.play(line(" " + number), requests=f"r.log#service=:{unit}"),
@@ -197,8 +201,8 @@ class Logs(RecordingCase):
 
     def test_the_life_of_a_tunnel_is_no_service_time(self):
         for status in 101, 0:  # The second is Traefik's.
-            text = NGINX.format(1, 0, "/", status, " 9.000 9.000")
-            text += NGINX.format(1, 1, "/", 200, " 0.020 0.020")
+            text = NGINX.format(1, 0, "/", status, " urt=9.000")
+            text += NGINX.format(1, 1, "/", 200, " urt=0.020")
             self.assertEqual([row[1] for row in self.play(text)], [None, 20])
             require_note(self.validated, "log_requests_without_times", "1 of the 2")
 

@@ -28,7 +28,10 @@ DATE, ISO = "01/Mar/2025:10:00:0#", "2025-03-01T10:00:0#.250Z"
 # A configuration, its format, and a line in which # is a digit. The last two texts replace @: for
 # a request that took its server 40 ms, and for one that the proxy answered.
 FORMATS = [
-    (NGINX, "", f'::1 - - [{DATE} +0000] {GET} 200 1 "-" "a b" 0.090 @', "0.040", "-"),
+    (NGINX, "", f'::1 - - [{DATE} +0000] {GET} 200 1 "-" "a b" 0.090 @ 174082320#.100',
+     "0.040 a:1", "- -"),
+    (NGINX, "", f'::1 - - [{DATE} +0000] {GET} 200 1 "-" "a b" 90 0.090 [web-80] [] @ 9f0c',
+     "a:1, b:2 0, 5 0.001, 0.040 502, 200", "- - - -"),
     (NGINX, "", f'{{"time_iso8601":"{ISO}","request_time":0.090,"status":200,@}}',
      '"upstream_addr":"a:1, b:2","upstream_response_time":"0.050, 0.040"', '"upstream_addr":""'),
     (NGINX, "", '{"msec":"174082320#.100","uri":"/","upstream":{@}}',

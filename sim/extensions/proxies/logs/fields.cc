@@ -65,7 +65,6 @@ struct NginxField {
   std::string_view name;
   std::string_view value;
   bool has_label = false;
-  bool is_quoted = false;
 };
 
 // Takes VALUE, NAME=VALUE or a label and its VALUE, with or without quotes. Of the list that
@@ -84,7 +83,6 @@ NginxField take_field(std::string_view& rest) {
   }
   if (rest.starts_with('"')) {
     rest.remove_prefix(1);
-    field.is_quoted = true;
     field.value = take_until(rest, '"');
     field.value.remove_prefix(field.value.rfind(' ') + 1);
     take_until(rest, ' ');
@@ -170,23 +168,21 @@ bool LineFields::set(Field field, std::string_view text) {
   return true;
 }
 
-// BYTES "REFERRER" "AGENT" FIELDS. Without names, only the guide's layout is known: the request's
-// time, and after it the upstream's time or $msec, as nginx writes them. One time alone is no
-// layout, since other programs append milliseconds in the same way. Any other number is one of
-// these times if it has a unit, and must get one if the line has no time besides.
+// BYTES "REFERRER" "AGENT" FIELDS. Times without names have the guide's order: the request's, and
+// then the upstream's. They are seconds only beside $msec, since other programs append milliseconds
+// in the same way. Any other number is the request's time if the line has none besides.
 bool LineFields::set_further_fields(std::string_view rest) {
   take_until(rest, ' ');
   for (int i = 0; i < 2 && rest.starts_with('"'); ++i) take_field(rest);
   std::vector<std::string_view> times;
   std::vector<std::string_view> numbers;
   bool has_other_time = false;  // Its label is unknown.
-  bool is_layout = false;
-  bool is_time_quoted = false;
+  bool has_msec = false;
   while (!rest.empty()) {
-    const auto [name, value, has_label, is_quoted] = take_field(rest);
+    const auto [name, value, has_label] = take_field(rest);
     const bool is_of_nginx = is_time_of_nginx(value);
-    if (is_of_nginx && set({end}, value)) {  // $msec
-      is_layout |= !times.empty();
+    if (is_of_nginx && set({end}, value)) {
+      has_msec = true;
     } else if ((name.empty() || name == "ua") && is_server_address(value)) {
       set({server}, value);
     } else if (!name.empty()) {
@@ -198,25 +194,20 @@ bool LineFields::set_further_fields(std::string_view rest) {
         set(field, value);
       }
     } else if (is_of_nginx || parse_measured(value)) {
-      is_layout |= !times.empty();
-      is_time_quoted = is_quoted;
       times.push_back(value);
-    } else if (value == "-") {  // the time of an upstream that nginx has not asked
-      is_layout |= !times.empty() && is_quoted == is_time_quoted;
     } else if (parse_measured(value, "ns")) {
       numbers.push_back(value);
     }
   }
   has_unnamed_times_ = !times.empty();
-  if (!is_layout && !has(upstream) && !times.empty() && !parse_measured(times.front()))
-    numbers.append_range(std::exchange(times, {}));
   if (times.empty() && !has(total) && !has(upstream) && !numbers.empty()) {
     has_unknown_times_ = numbers.size() > 1;
     set({.role = total, .name = numbers.front()}, numbers.front());
     // A whole number is Apache's %D, whose date is that of the request's start.
     if (!numbers.front().contains('.')) std::swap(at(start), at(end));
   }
-  for (const std::string_view each : times) set({has(total) ? upstream : total, "s"}, each);
+  for (const std::string_view each : times)
+    set({has(total) ? upstream : total, has_msec ? "s" : "", each}, each);
   has_unknown_times_ |= has_other_time && !has(total) && !has(upstream);
   // nginx rounds each of its times on its own.
   has_unknown_times_ |= times.size() > 2 || (times.size() == 2 && at(total).time &&
