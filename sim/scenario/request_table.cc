@@ -69,7 +69,9 @@ class RepeatedWork {
 };
 
 bool names_summary(std::string_view cell) {
-  constexpr std::string_view names[] = {"total", "grand total", "sum", "average", "mean"};
+  constexpr std::string_view names[] = {"total",   "totals", "subtotal", "grand total", "sum",
+                                        "average", "avg",    "mean",     "median"};
+  if (cell.ends_with(':')) cell.remove_suffix(1);
   return std::ranges::contains(names, lower(cell));
 }
 
@@ -126,17 +128,18 @@ class RequestTable {
         file_.skip_column(table_.headings()[i]);
     }
     if (is_at(key_, 0)) table_.allow_hash_in_first_column();
-    const bool has_labels = !result.is_log && !is_at(at_, 0) && !is_at(service_, 0) &&
-                            !is_at(key_, 0) && !is_at(server_, 0);
-    std::optional<Position> summary;  // It is set if the latest row sums up the others.
+    const bool has_labels = !result.is_log && !is_at(at_, 0) && !is_at(service_, 0);
+    // A key or a server may well be called "sum", so among those only the last row is suspect.
+    const bool has_names = is_at(key_, 0) || is_at(server_, 0);
+    std::optional<Position> summary;
     RepeatedWork repeated(table_);
     bool has_whole_seconds = false, has_fractions = false;
     while (table_.next()) {
       // k6 declares a metric in a row of its kind that has no values.
       const bool is_declaration = kind_ && cell(at_).empty() && cell(service_).empty();
       if (cell(kind_) != format_.kind_of_requests || is_declaration) continue;
-      if (has_labels)
-        summary = names_summary(table_.cell(0)) ? std::optional(table_.at(0)) : std::nullopt;
+      if (has_names) summary.reset();
+      if (has_labels && names_summary(table_.cell(0))) summary = table_.at(0);
       const std::optional<LoggedRequest> each =
           result.is_log && cell(at_).empty() ? std::nullopt : std::optional(request());
       if (!each || (result.is_log && repeated.includes(*each))) {
@@ -149,7 +152,8 @@ class RequestTable {
     }
     if (summary) {
       file_.problems().add(ErrorCode::wrong_value, *summary,
-                           "the last row sums up the others, and is no request; delete it");
+                           "the row seems to sum up others; delete it, or if it is a request, "
+                           "move the first column elsewhere");
     }
     // Caddy's duration_format may choose a smaller unit, and the log does not say so.
     if (format_.unit == "s" && file_.named("service") == nullptr && has_whole_seconds &&

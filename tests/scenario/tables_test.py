@@ -156,7 +156,10 @@ def test_advice_keeps_the_columns_that_are_named(folder):
 def test_a_row_of_totals_is_no_request(folder):
     error, = errors(folder, "row,at,service\n1,1s,20ms\n2,2s,20ms\nTotal,3s,40ms\n")
     assert error["line"] == 4
-    assert len(played(folder, "op,at,service,key\nsum,1s,2ms,a\n/total,2s,2ms,a\n")) == 2
+    for text in ("row,at,service\nSum:,3s,40ms\n1,1s,20ms\n2,2s,20ms\n",
+                 "key,at,service\na,1s,20ms\nb,2s,20ms\nTotal,3s,40ms\n"):
+        assert [each["code"] for each in errors(folder, text)] == ["wrong_value"]
+    assert len(played(folder, "key,at,service\nsum,1s,2ms\n/total,2s,2ms\n")) == 2
 
 
 @pytest.mark.parametrize("whole", ["", ".0"])
