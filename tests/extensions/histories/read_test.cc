@@ -142,6 +142,30 @@ TEST_CASE("without times the order of the events counts, however they are put on
   CHECK(words(spread) == "0 : write 1 1..3; 0 : read -> nothing 5..7");
 }
 
+TEST_CASE("the order of the lines is no time if their stamps have another") {
+  const auto history = [](const std::string& name, const std::array<std::string, 4>& stamps) {
+    const std::array<std::string, 4> events{
+        R"({"process":1,"type":"invoke","f":"read",)", R"({"process":1,"type":"ok","f":"read",)",
+        R"({"process":0,"type":"invoke","f":"write","value":1,)",
+        R"({"process":0,"type":"ok","f":"write","value":1,)"};
+    std::string text;
+    for (std::size_t i = 0; i < events.size(); ++i)
+      text += events[i] + '"' + name + "\":" + stamps[i] + "}\n";
+    return text;
+  };
+  const auto date = [](const std::string& second) {
+    return "\"2025-01-31T12:00:" + second + "Z\"";
+  };
+  CHECK(read(history("timestamp", {"9", "10", "10", "11.5"})).unit == TimeUnit::line);
+  CHECK(read(history("timeout", {"30", "40", "10", "20"})).unit == TimeUnit::line);
+  for (const std::string& text :
+       {history("timestamp", {"30", "40", "10", "20"}),
+        history("Time_s", {"0.35e1", "4", "1", "2"}),
+        history("ts", {date("03"), date("04"), date("03.5"), date("01")})}) {
+    CHECK(refusal(text, "3:1 inconsistent_history").contains("order"));
+  }
+}
+
 TEST_CASE("true is not 1, and members of a wrong type are errors") {
   CHECK(words(read(R"({"process":0,"type":"invoke","f":"write","value":true}
 {"process":0,"type":"ok","f":"write","value":true}

@@ -1,10 +1,13 @@
 #include "sim/extensions/histories/reading/operation_reader.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/base/describe.h"
+#include "sim/base/measured.h"
 #include "sim/base/similar_names.h"
 #include "sim/base/sort.h"
+#include "sim/base/text.h"
 
 namespace ballast::history {
 namespace {
@@ -13,7 +16,32 @@ constexpr std::array<std::string_view, 4> types{"invoke", "ok", "fail", "info"};
 
 std::string quoted(std::string_view word) { return in_quotes(word); }
 
+std::optional<Stamp> stamp_of(const Datum& datum) {
+  const std::string text =
+      datum.kind == Datum::Kind::integer ? std::to_string(datum.integer) : datum.text;
+  return parse_time_stamp(text, "ns").transform([&](const TimeStamp& whole) {
+    return Stamp{whole.time, parse_measured(text, "s")};
+  });
+}
+
+void fill_stamp(ParsedLine& line, const Datum& map) {
+  for (std::size_t i = 0; i + 1 < map.items.size(); i += 2) {
+    if (!is_name_of_stamp(map.items[i].text)) continue;
+    if (const std::optional<Stamp> stamp = stamp_of(map.items[i + 1])) {
+      line.stamp_name = map.items[i].text;
+      line.stamp = *stamp;
+      return;
+    }
+  }
+}
+
 }  // namespace
+
+bool is_name_of_stamp(std::string_view member) {
+  constexpr std::string_view names[] = {"time", "timestamp", "@timestamp", "ts", "t",
+                                        "at",   "date",      "datetime",   "end"};
+  return std::ranges::contains(names, lower(member.substr(0, member.find_first_of("_-"))));
+}
 
 void ParsedLine::clear() {
   std::vector<Word> kept = std::move(value.list);
@@ -91,6 +119,7 @@ void OperationReader::fill(ParsedLine& line, const Datum& map) {
     }
     line.time = time->integer;
   }
+  if (!line.has_time) fill_stamp(line, map);
   if (const Datum* key = map.find("key"); key != nullptr && key->kind != Datum::Kind::null) {
     line.has_key = true;
     line.key = word(*key);
@@ -135,6 +164,14 @@ void OperationReader::note_time(const ParsedLine& line) {
     ++timed_;
   } else {
     lines_.push_back(line.number);
+  }
+  // The order of the lines stands for the time, which is wrong if their own stamps have another.
+  if (line.stamp_name.empty() || line.by_nemesis) return;
+  if (std::exchange(last_stamp_, line.stamp) > line.stamp &&
+      std::exchange(are_stamps_in_order_, false)) {
+    complain(ErrorCode::inconsistent_history, line,
+             "the lines are not in the order of their " + quoted(line.stamp_name) +
+                 "; give it as \"time\", in whole nanoseconds, or sort the lines by it");
   }
 }
 

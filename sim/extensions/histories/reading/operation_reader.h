@@ -2,8 +2,10 @@
 #pragma once
 
 #include <limits>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "sim/extensions/histories/reading/datum.h"
@@ -31,6 +33,11 @@ struct ParsedMicro {
   Word value = nil;
 };
 
+// Whether a member such as "timestamp" or "time_ms" may say when its line was written.
+bool is_name_of_stamp(std::string_view member);
+// Orders dates, and numbers of an unknown unit. The second member tells their fractions apart.
+using Stamp = std::pair<Duration, std::optional<Duration>>;
+
 struct ParsedLine {
   std::uint32_t number = 0;
   std::uint32_t column = 1;
@@ -47,6 +54,9 @@ struct ParsedLine {
   bool is_final = false;   // see PlainOperation
   Word process = 0;
   std::int64_t time = 0;
+  // A line without a time may have a stamp under another name.
+  std::string_view stamp_name;
+  Stamp stamp;
   Word key = nil;
   Word client = nil;
   Word session = nil;  // of the client
@@ -166,6 +176,8 @@ class OperationReader {
   std::vector<std::uint32_t> lines_;  // of the events without times, in their order
   std::int64_t first_time_ = 0;
   std::int64_t last_time_ = 0;
+  std::optional<Stamp> last_stamp_;
+  bool are_stamps_in_order_ = true;
 };
 
 // The limit on the nesting of values.

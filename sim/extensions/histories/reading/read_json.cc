@@ -163,6 +163,7 @@ class FlatLine {
       return line.has_sum = word(line.sum) && line.sum > -Values::max_integer &&
                             line.sum < Values::max_integer;
     }
+    if (!line.has_time && is_name_of_stamp(key)) return false;
     line.is_custom |= key == "other_key";
     std::string_view ignored;
     std::int64_t number = 0;
