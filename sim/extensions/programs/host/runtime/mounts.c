@@ -5,7 +5,7 @@
 static struct {
   const char* path;
   bool is_read_only;
-} mounts[256] = {{""}};
+} mounts[256] = {{.path = ""}};
 static int mount_count = 1;
 
 static void add_mount(char* line) {
