@@ -26,7 +26,11 @@ class PartialOutages {
  public:
   explicit PartialOutages(const Scenario& scenario) : request_classes_(scenario) {
     const std::optional<Workload>& workload = scenario.workload;
-    if (workload && workload->is_closed_loop()) closed_loop_clients_ = workload->clients;
+    if (!workload) return;
+    if (workload->is_closed_loop()) closed_loop_clients_ = workload->clients;
+    has_one_client_ = workload->clients == 1;
+    has_one_operation_ =
+        !workload->script && !workload->final_reads && operations_of(*workload).size() == 1;
   }
 
   // `service_outage` is the outage of the whole service that this line ends, or null.
@@ -35,6 +39,7 @@ class PartialOutages {
     const RequestCounts after{total_counts_.begun + line.invocation,
                               total_counts_.succeeded + (line.what() == RequestEvent::succeeded)};
     for_each_set(*line.operation, request_classes_, [&](const RequestSet& set) {
+      if (has_all_requests(set.kind)) return;
       RequestSetState& state = sets_[set];
       if (!state.outages.has_ongoing()) state.at_outage_start = total_counts_;
       if (const Outage* ended = state.outages.record(line.what(), line.at())) {
@@ -98,6 +103,12 @@ class PartialOutages {
     std::optional<CandidateOutage> worst;
   };
 
+  // The outages of such a set are those of the whole service.
+  bool has_all_requests(RequestSet::Kind kind) const {
+    return kind == RequestSet::Kind::client ? has_one_client_
+                                            : kind != RequestSet::Kind::shard && has_one_operation_;
+  }
+
   void note_service_outage(const Outage& outage) {
     while (!longest_service_outages_.empty() &&
            longest_service_outages_.back().length() <= outage.length())
@@ -134,6 +145,8 @@ class PartialOutages {
 
   RequestClasses request_classes_;
   std::uint32_t closed_loop_clients_ = 0;
+  bool has_one_client_ = false;
+  bool has_one_operation_ = false;
   std::map<RequestSet, RequestSetState> sets_;
   RequestCounts total_counts_;
   // The outages of the whole service that no later one exceeds, in the order of time. The first

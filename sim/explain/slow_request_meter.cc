@@ -35,10 +35,12 @@ class SlowRequestMeter final : public Explainer, public RunListener {
 
   OccurrenceMask wants() const override {
     return mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::received) |
-           mask_of(OccurrenceKind::held_up) | mask_of(OccurrenceKind::stated) | pause_changes;
+           mask_of(OccurrenceKind::held_up) | pause_changes;
   }
-  bool wants_lines() const override { return false; }
   void see(const Occurrence& seen, const World& world) override;
+  FactSet wanted_facts() const override { return facts<Called>(); }
+  void hear(const StatedFact& heard) override;
+  void line(const HistoryLine& line) override;
   void end_run(RunOutcome& outcome) override {
     explanation_for(outcome).slowest = finish(run_.scenario);
   }
@@ -76,7 +78,6 @@ class SlowRequestMeter final : public Explainer, public RunListener {
   };
   // All that has been sent on behalf of one open request of a client.
   struct Trace {
-    Time began;
     std::vector<Attempt> attempts;
     std::vector<RequestId> requests;  // These are the parts of the client's request, and the calls.
 
@@ -112,13 +113,14 @@ class SlowRequestMeter final : public Explainer, public RunListener {
   void add_member(const RequestId& request, std::uint32_t trace, const RequestId& parent);
   bool may_be_among_slowest(Duration latency, Time now);
   void see_pause_change(const Occurrence& seen, const World& world);
-  void see_fact(const Occurrence& seen);
-  void see_return(const Returned& returned, const Occurrence& seen);
+  void begin_trace(const ClientOperation& op);
+  void end_trace(const ClientOperation& op, EventId step);
   void see_request_sent(const Occurrence& seen, const World& world);
   void see_answer_sent(const Occurrence& seen, const World& world);
   static Hop hop_of(const Occurrence& sent);
   void see_arrival(const Occurrence& seen, const World& world);
 
+  const Time measured_from_ = run_.scenario.measured_from();
   Slab<Trace> traces_;
   HashMap<RequestId, Member> members_;
   std::map<std::uint64_t, Bucket> buckets_;  // The key is the bucket's first nanosecond.
@@ -277,7 +279,6 @@ bool SlowRequestMeter::is_wanted(const RunView& run) {
 }
 
 void SlowRequestMeter::see(const Occurrence& seen, const World& world) {
-  if (seen.what == OccurrenceKind::stated) return see_fact(seen);
   if ((mask_of(seen.what) & pause_changes) != 0) return see_pause_change(seen, world);
   if (seen.what != OccurrenceKind::sent) {
     see_arrival(seen, world);
@@ -303,34 +304,36 @@ void SlowRequestMeter::add_member(const RequestId& request, std::uint32_t trace,
   traces_[trace].requests.push_back(request);
 }
 
-void SlowRequestMeter::see_fact(const Occurrence& seen) {
-  if (const auto* invoked = seen.fact->get_if<Invoked>()) {
-    const std::uint32_t trace = traces_.acquire();
-    traces_[trace].began = seen.at;
-    // The parts of a request have successive numbers.
-    RequestId part = invoked->request;
-    for (std::uint32_t i = 0; i < run_.scenario.workload->fan_out; ++i, ++part.sequence)
-      add_member(part, trace, part);
-  } else if (const auto* called = seen.fact->get_if<Called>()) {
-    const Member* parent = members_.find(called->parent);
-    if (parent != nullptr && members_.find(called->request) == nullptr)
-      add_member(called->request, parent->trace, called->parent);
-  } else if (const auto* returned = seen.fact->get_if<Returned>()) {
-    see_return(*returned, seen);
-  }
+void SlowRequestMeter::hear(const StatedFact& heard) {
+  const Called& called = heard.fact->get<Called>();
+  const Member* parent = members_.find(called.parent);
+  if (parent != nullptr && members_.find(called.request) == nullptr)
+    add_member(called.request, parent->trace, called.parent);
 }
 
-void SlowRequestMeter::see_return(const Returned& returned, const Occurrence& seen) {
-  const Member* own = members_.find(returned.request);
+void SlowRequestMeter::line(const HistoryLine& line) {
+  line.invocation ? begin_trace(*line.operation) : end_trace(*line.operation, line.event);
+}
+
+void SlowRequestMeter::begin_trace(const ClientOperation& op) {
+  const std::uint32_t trace = traces_.acquire();
+  // The parts of a request have successive numbers.
+  RequestId part = op.request;
+  for (std::uint32_t i = 0; i < run_.scenario.workload->fan_out; ++i, ++part.sequence)
+    add_member(part, trace, part);
+}
+
+void SlowRequestMeter::end_trace(const ClientOperation& op, EventId step) {
+  const Member* own = members_.find(op.request);
   if (own == nullptr) return;
   Trace& trace = traces_[own->trace];
   traces_.release(own->trace);
-  if (returned.outcome == Completion::ok && trace.began >= run_.scenario.measured_from() &&
-      may_be_among_slowest(seen.at - trace.began, seen.at)) {
-    Bucket& sums = buckets_[Histogram::bucket_around(seen.at - trace.began).first];
+  const Duration latency = op.returned - op.invoked;
+  if (op.succeeded() && op.invoked >= measured_from_ &&
+      may_be_among_slowest(latency, op.returned)) {
+    Bucket& sums = buckets_[Histogram::bucket_around(latency).first];
     ++sums.count;
-    Walk(trace, pauses_, seen.at, sums)
-        .explain_stay(seen.node, nullptr, trace.began, seen.cause, {});
+    Walk(trace, pauses_, op.returned, sums).explain_stay(op.client, nullptr, op.invoked, step, {});
   }
   for (const RequestId& each : trace.requests) members_.take(each);
   trace.requests.clear();

@@ -59,7 +59,10 @@ class Runner final : public RunExtension {
   }
 
   RunOutcome run() {
-    if (options_.recorder != nullptr) options_.recorder->begin(scenario_, world_);
+    if (options_.recorder != nullptr) {
+      options_.recorder->begin(scenario_, world_);
+      observer_.listen_to_facts(*options_.recorder);
+    }
     simulation_.boot();
     status_.is_stopped = !observer_.violations().empty();
     after_faults();

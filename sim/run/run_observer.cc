@@ -98,15 +98,21 @@ void RunObserver::listen(RunListener& listener) {
   const OccurrenceMask requests = listener.wants_requests() ? mask_of(OccurrenceKind::received) : 0;
   for (OccurrenceMask left = listener.wants() | requests; left != 0; left &= left - 1)
     listeners_[static_cast<std::size_t>(std::countr_zero(left))].push_back(&listener);
-  subscriptions_.push_back({&listener, listener.wanted_facts()});
-  followed_facts_ |= subscribed_facts_ |= subscriptions_.back().facts;
+  all_listeners_.push_back(&listener);
+  listen_to_facts(listener);
   if (listener.wants_lines()) line_listeners_.push_back(&listener);
 }
 
+void RunObserver::listen_to_facts(RunListener& listener) {
+  listener.wanted_facts().for_each_index(
+      [&](std::size_t kind) { fact_listeners_[kind].push_back(&listener); });
+}
+
 void RunObserver::stop_listening(const RunListener* listener) {
-  std::erase_if(subscriptions_,
-                [&](const Subscription& each) { return each.listener == listener; });
+  std::erase(all_listeners_, listener);
   for (std::vector<RunListener*>& each : listeners_) std::erase(each, listener);
+  listener->wanted_facts().for_each_index(
+      [&](std::size_t kind) { std::erase(fact_listeners_[kind], listener); });
   std::erase(line_listeners_, listener);
 }
 
@@ -120,7 +126,7 @@ OccurrenceMask RunObserver::wants() const {
       (watches_links_ ? connectivity_occurrences : 0) |
       (follows_proxies_ ? mask_of(OccurrenceKind::sent) : 0) |
       (wants_messages_ || names_receivers_ ? mask_of(OccurrenceKind::received) : 0);
-  for (const Subscription& each : subscriptions_) all |= each.listener->wants();
+  for (const RunListener* each : all_listeners_) all |= each->wants();
   recorded_occurrences_ = recorder_ != nullptr ? recorder_->wants() : 0;
   return all | recorded_occurrences_;
 }
@@ -141,6 +147,35 @@ FactSet RunObserver::own_facts() const {
   return own |= snapshot_facts_;
 }
 
+[[gnu::always_inline]] inline void RunObserver::hear_own_fact(const StatedFact& heard,
+                                                              std::size_t group,
+                                                              const World& world) {
+  const FactKind& kind = heard.fact->kind();
+  if (heard.fact->is<Invoked>() || heard.fact->is<Returned>()) {
+    // The sender of the last message is the server that answered. If that message came from a
+    // program on the client's own node, the server is unknown.
+    if (group == client_group_ || driver_ != nullptr)
+      record(
+          history_.hear(heard, world.last_sender() == heard.node ? NodeId{} : world.last_sender()));
+    return;
+  }
+  if (heard.fact->is<Elected>()) {
+    if (group != client_group_ && voters_[group].note_election(heard.node)) see_new_voters();
+    leader_feed_.elected(heard.node, world);
+  } else if (const auto* decided = heard.fact->get_if<Decided>()) {
+    highest_slot_by_group_[group] = std::max(highest_slot_by_group_[group], decided->slot.value);
+    settled_by_group_[group].decided(heard.node, decided->slot);
+  } else if (kind.executes_command) {
+    highest_slot_by_group_[group] =
+        std::max(highest_slot_by_group_[group], ++executed_by_node_[heard.node.value]);
+  } else if (const auto* answer = heard.fact->get_if<CommandAnswered>()) {
+    if (voters_[group_of(answer->sent_to)].hear(*answer)) see_new_voters();
+  } else if (membership_facts_.contains(kind) && voters_[group].hear(heard)) {
+    see_new_voters();
+  }
+  if (snapshot_facts_.contains(kind)) hear_snapshot_fact(heard, group);
+}
+
 // This is inlined because every fact of a run passes through it.
 [[gnu::always_inline]] inline void RunObserver::hear(const Occurrence& seen, const World& world) {
   const StatedFact heard{seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.incarnation};
@@ -150,32 +185,8 @@ FactSet RunObserver::own_facts() const {
   if (driver_ != nullptr) driver_->hear(heard);
   queue_for_verification(seen.node, group);
   if (injector_.facts().contains(kind)) injector_.hear(heard);
-  if (!followed_facts_.contains(kind)) return;
-  if (seen.fact->is<Invoked>() || seen.fact->is<Returned>()) {
-    // The sender of the last message is the server that answered. If that message came from a
-    // program on the client's own node, the server is unknown.
-    if (group == client_group_ || driver_ != nullptr)
-      record(
-          history_.hear(heard, world.last_sender() == seen.node ? NodeId{} : world.last_sender()));
-  } else if (seen.fact->is<Elected>()) {
-    if (group != client_group_ && voters_[group].note_election(seen.node)) see_new_voters();
-    leader_feed_.elected(seen.node, world);
-  } else if (const auto* decided = seen.fact->get_if<Decided>()) {
-    highest_slot_by_group_[group] = std::max(highest_slot_by_group_[group], decided->slot.value);
-    settled_by_group_[group].decided(seen.node, decided->slot);
-  } else if (kind.executes_command) {
-    highest_slot_by_group_[group] =
-        std::max(highest_slot_by_group_[group], ++executed_by_node_[seen.node.value]);
-  } else if (const auto* answer = seen.fact->get_if<CommandAnswered>()) {
-    if (voters_[group_of(answer->sent_to)].hear(*answer)) see_new_voters();
-  } else if (membership_facts_.contains(kind) && voters_[group].hear(heard)) {
-    see_new_voters();
-  }
-  if (snapshot_facts_.contains(kind)) hear_snapshot_fact(heard, group);
-  if (!subscribed_facts_.contains(kind)) return;
-  for (const Subscription& each : subscriptions_) {
-    if (each.facts.contains(kind)) each.listener->hear(heard);
-  }
+  if (own_facts_.contains(kind)) hear_own_fact(heard, group, world);
+  for (RunListener* each : fact_listeners_[kind.index]) each->hear(heard);
 }
 
 [[gnu::noinline]] void RunObserver::see_new_voters() {

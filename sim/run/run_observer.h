@@ -41,6 +41,8 @@ class RunObserver final : public Observer {
 
   // Call listen() before the world boots. The listener must outlive this object, or stop first.
   void listen(RunListener& listener);
+  // The recorder gets all else by itself, and may choose its facts only when the run begins.
+  void listen_to_facts(RunListener& listener);
   void stop_listening(const RunListener* listener);
 
   // Updates who leads, and verifies that the nodes' state matches what they have reported. Call
@@ -85,15 +87,11 @@ class RunObserver final : public Observer {
   std::uint64_t bytes_held() const;
 
  private:
-  struct Subscription {
-    RunListener* listener;
-    FactSet facts;
-  };
-
-  // Returns the facts that hear() reads itself, besides passing them to the checks and the faults.
+  // Returns the facts that the observer reads itself, besides passing them on.
   FactSet own_facts() const;
   void pass_on(OccurrenceKind what, const Occurrence& seen, const World& world);
   void hear(const Occurrence& seen, const World& world);
+  void hear_own_fact(const StatedFact& heard, std::size_t group, const World& world);
   void see_arrival(const Occurrence& seen, const World& world);
   void see_sending(const Occurrence& seen, const World& world);
   void see_non_fact(const Occurrence& seen, const World& world);
@@ -119,11 +117,11 @@ class RunObserver final : public Observer {
 
   HistoryRecorder history_;
   ClientMetrics metrics_;
-  std::vector<Subscription> subscriptions_;
-  // These list the subscriptions' listeners for each kind of occurrence.
+  std::vector<RunListener*> all_listeners_;
+  // These list them for each kind of occurrence, and for each kind of fact.
   std::array<std::vector<RunListener*>, 8 * sizeof(OccurrenceMask)> listeners_;
+  std::vector<std::vector<RunListener*>> fact_listeners_{fact_kinds().size()};
   std::vector<RunListener*> line_listeners_;
-  FactSet subscribed_facts_;  // This is the union over the subscriptions.
   mutable OccurrenceMask recorded_occurrences_ = 0;
 
   std::vector<std::size_t> group_of_;  // The index is the node's number.
@@ -144,7 +142,7 @@ class RunObserver final : public Observer {
   std::optional<Time> last_chunk_at_;
   std::vector<SettledSlots> settled_by_group_;
   FactSet snapshot_facts_ = facts<SnapshotTaken, SnapshotInstalled, Checkpointed, Downloaded>();
-  FactSet followed_facts_ = own_facts();  // It also has `subscribed_facts_`.
+  FactSet own_facts_ = own_facts();
   std::vector<std::uint64_t> highest_slot_by_group_;
   // For an algorithm without slots: the commands that each node has executed in its present
   // incarnation.

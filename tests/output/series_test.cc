@@ -23,12 +23,8 @@ constexpr std::string_view spread_scenario = R"({
 
 // A statement of node 1, the balancer.
 void state(EndpointLoad& spread, const Fact& fact, Duration at) {
-  Occurrence seen;
-  seen.what = OccurrenceKind::stated;
-  seen.fact = &fact;
-  seen.node = {1};
-  seen.at = Time{} + at;
-  spread.see(seen);
+  if (spread.wanted_facts().contains(fact.kind()))
+    spread.hear({&fact, {}, {}, Time{} + at, {1}, {}});
 }
 
 }  // namespace
@@ -108,11 +104,7 @@ TEST_CASE("a crash of a balancer ends its requests in flight" * needs({"balancin
   EndpointLoad spread;
   spread.begin(scenario_of(spread_scenario));
   state(spread, Routed{{1}, {}, {2}}, 1_s);
-  Occurrence crash;
-  crash.what = OccurrenceKind::crashed;
-  crash.node = {1};
-  crash.at = Time{} + 3_s;
-  spread.see(crash);
+  spread.crashed({1}, Time{} + 3_s);
   state(spread, Ended{{1}, {}, Ending::completed}, 4_s);
   CHECK(spread.queue_csv(Time{} + 4_s) == "under_way,time_ns\n0,10000000000\n1,2000000000\n");
 }

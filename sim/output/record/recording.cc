@@ -64,7 +64,7 @@ void Recording::see(const Occurrence& seen, const World& world) {
     if (is_packed) packed_.add_to_outline(seen, world, fields_);
     if (is_traced) trace_.see(seen, world, {});
   }
-  if ((EndpointLoad::wants() & kind) != 0) spread_.see(seen);
+  if (seen.what == OccurrenceKind::crashed) spread_.crashed(seen.node, seen.at);
   if (seen.what == OccurrenceKind::logged) keep_log_line(seen, world);
 }
 

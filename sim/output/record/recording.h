@@ -40,9 +40,11 @@ class Recording final : public Recorder {
   explicit Recording(const RecordingOptions& options, std::ostream* history = nullptr);
 
   OccurrenceMask wants() const override {
-    return trace_.wants() | EndpointLoad::wants() | packed_occurrences_ |
+    return trace_.wants() | packed_occurrences_ | mask_of(OccurrenceKind::crashed) |
            mask_of(OccurrenceKind::logged);
   }
+  FactSet wanted_facts() const override { return spread_.wanted_facts(); }
+  void hear(const StatedFact& heard) override { spread_.hear(heard); }
   bool wants_tiers() const override { return !is_repeat_; }
   bool wants_states() const override { return trace_.wants_states(); }
   bool wants_next_state() const override { return trace_.wants_next_state(); }
@@ -112,6 +114,8 @@ class RecorderPair final : public Recorder {
   RecorderPair(Recording& first, Recorder& second) : first_(first), second_(second) {}
 
   OccurrenceMask wants() const override { return first_.wants() | second_.wants(); }
+  FactSet wanted_facts() const override { return first_.wanted_facts(); }
+  void hear(const StatedFact& heard) override { first_.hear(heard); }
   bool wants_tiers() const override { return first_.wants_tiers(); }
   bool wants_states() const override { return true; }
   void write_state(NodeId node, const Process& process, std::string& state) const override;

@@ -84,30 +84,28 @@ void EndpointLoad::place_key(const Routed& routed) {
   place = routed.endpoint;
 }
 
-void EndpointLoad::see(const Occurrence& seen) {
-  if (seen.what == OccurrenceKind::crashed) {
-    for (const auto& [ticket, endpoint] : open_[seen.node.value]) change(endpoint, false, seen.at);
-    open_[seen.node.value] = {};
-    return;
-  }
-  auto& open = open_[seen.node.value];
-  if (const auto* routed = seen.fact->get_if<Routed>()) {
+void EndpointLoad::crashed(NodeId node, Time at) {
+  for (const auto& [ticket, endpoint] : open_[node.value]) change(endpoint, false, at);
+  open_[node.value] = {};
+}
+
+void EndpointLoad::hear(const StatedFact& heard) {
+  auto& open = open_[heard.node.value];
+  if (const auto* routed = heard.fact->get_if<Routed>()) {
     if (routed->endpoint.value >= endpoints_.size()) return;  // a mistake of the algorithm
     if (const NodeId before = std::exchange(open[routed->ticket], routed->endpoint))
-      change(before, false, seen.at);
-    change(routed->endpoint, true, seen.at);
+      change(before, false, heard.at);
+    change(routed->endpoint, true, heard.at);
     Endpoint& endpoint = endpoints_[routed->endpoint.value];
     ++endpoint.routed;
     ++endpoint.in_interval;
     ++routed_;
     if (!place_of_.empty()) place_key(*routed);
-  } else if (const auto* ended = seen.fact->get_if<Ended>()) {
-    if (const auto endpoint = open.take(ended->ticket)) change(*endpoint, false, seen.at);
-  } else if (place_of_.empty()) {
-    return;
-  } else if (const auto* invoked = seen.fact->get_if<Invoked>()) {
+  } else if (const auto* ended = heard.fact->get_if<Ended>()) {
+    if (const auto endpoint = open.take(ended->ticket)) change(*endpoint, false, heard.at);
+  } else if (const auto* invoked = heard.fact->get_if<Invoked>()) {
     if (invoked->key < place_of_.size()) key_of_[invoked->request] = invoked->key;
-  } else if (const auto* returned = seen.fact->get_if<Returned>()) {
+  } else if (const auto* returned = heard.fact->get_if<Returned>()) {
     key_of_.erase(returned->request);
   }
 }

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "sim/base/hash_map.h"
-#include "sim/kernel/observer.h"
 #include "sim/measure/histogram.h"
+#include "sim/protocol/checking/checker.h"
 #include "sim/protocol/fact.h"
 #include "sim/scenario/scenario.h"
 
@@ -29,11 +29,13 @@ std::string latency_rows(const Requests& requests, std::string_view before = {})
 // Work that an endpoint continues after the balancer gave up does not count.
 class EndpointLoad {
  public:
-  static constexpr OccurrenceMask wants() {
-    return mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed);
-  }
   void begin(const Scenario& scenario);
-  void see(const Occurrence& seen);
+  // REQUIRES begin().
+  FactSet wanted_facts() const {
+    return place_of_.empty() ? facts<Routed, Ended>() : facts<Routed, Ended, Invoked, Returned>();
+  }
+  void hear(const StatedFact& heard);
+  void crashed(NodeId node, Time at);
 
   // Counts since the last call: all picks, the picks of the busiest endpoint, and the picks that
   // moved a key to another endpoint (0 if there is only one key).
