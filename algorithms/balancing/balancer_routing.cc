@@ -1,8 +1,11 @@
 // Where an attempt may go: the pick, full and tried endpoints, the queue, and long-lived
 // connections.
 #include <algorithm>
+#include <charconv>
+#include <limits>
 
 #include "algorithms/balancing/balancer.h"
+#include "algorithms/common/hashing.h"
 #include "sim/base/assert.h"
 
 namespace ballast {
@@ -66,6 +69,25 @@ void Balancer::ask_for_load_reports(Step<Balancer>& step) {
 // The policy sees every outstanding attempt as load, from the moment it was sent.
 std::uint32_t Balancer::ask_policy(const balancing::Pick& pick) {
   return policy_->pick(pick).endpoint;
+}
+
+std::string_view balancing::BalancerConfig::hashed_bytes(const std::string* key_name,
+                                                         std::uint64_t number,
+                                                         std::string& buffer) const {
+  if (key_name != nullptr) {
+    if (key_form == KeyForm::path)
+      return std::string_view(*key_name).substr(0, key_name->find('?'));
+    return key_form == KeyForm::address ? buffer = address_bytes(*key_name) : *key_name;
+  }
+  if (key_form == KeyForm::binary) return buffer = KeyBytes(number).view();
+  if (key_form != KeyForm::address) {
+    constexpr std::size_t max_digits = std::numeric_limits<std::uint64_t>::digits10 + 1;
+    if (buffer.size() < max_digits) buffer.resize(max_digits);
+    return {buffer.data(), std::to_chars(buffer.data(), buffer.data() + buffer.size(), number).ptr};
+  }
+  // A numeric key stands for an IPv4 address in 10.0.0.0/8.
+  return buffer = {10, static_cast<char>(number >> 16), static_cast<char>(number >> 8),
+                   static_cast<char>(number)};
 }
 
 // Lets the policy pick the endpoint for `request`, a copy of the pending one.

@@ -1,7 +1,6 @@
 // Tells the simulator what the options of balancers and endpoints mean, and makes their notes.
 #include <algorithm>
 #include <charconv>
-#include <limits>
 #include <numeric>
 
 #include "algorithms/balancing/balancer.h"
@@ -128,23 +127,6 @@ struct NoRandomness {
 };
 
 }  // namespace
-
-std::string_view BalancerConfig::hashed_bytes(const std::string* key_name, std::uint64_t number,
-                                              std::string& buffer) const {
-  if (key_name != nullptr) {
-    if (key_form == KeyForm::path)
-      return std::string_view(*key_name).substr(0, key_name->find('?'));
-    return key_form == KeyForm::address ? buffer = address_bytes(*key_name) : *key_name;
-  }
-  if (key_form == KeyForm::binary) return buffer = KeyBytes(number).view();
-  if (key_form != KeyForm::address) {
-    buffer.resize(std::numeric_limits<std::uint64_t>::digits10 + 1);
-    return {buffer.data(), std::to_chars(buffer.data(), buffer.data() + buffer.size(), number).ptr};
-  }
-  // A numeric key stands for an IPv4 address in 10.0.0.0/8.
-  return buffer = {10, static_cast<char>(number >> 16), static_cast<char>(number >> 8),
-                   static_cast<char>(number)};
-}
 
 Traits BalancerConfig::traits() const {
   Traits traits{.inactivity_timeout = timeout,

@@ -11,11 +11,8 @@ RequestTally::RequestTally(const RequestSelection& selection,
 void RequestTally::record(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   if (open_before_span_ > 0) enter_span(line.at());
-  if (selects(op)) {
-    follow_outage(line);
-  } else if (!selection_.has_time(op.invoked)) {
-    follow_request_outside_span(line);
-  }
+  if (!selection_.has_tags(op.operation, op.client)) return;
+  selection_.has_time(op.invoked) ? follow_outage(line) : follow_request_outside_span(line);
   if (line.invocation || (end_ && op.number >= end_->begun)) return;
   const bool is_selected = selected_.add(op, line.failure);
   degraded_ += is_selected && op.is_degraded;
@@ -37,7 +34,6 @@ void RequestTally::record(const HistoryLine& line) {
 // A success shows that the service works, whenever its request began.
 [[gnu::noinline]] void RequestTally::follow_request_outside_span(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
-  if (!selection_.has_tags(op.operation, op.client)) return;
   if (op.invoked < selection_.span.from && open_requests_.availability.weighs_by_time) {
     line.invocation ? ++open_before_span_ : --open_before_span_;
     if (has_entered_span_) follow_outage(line);
