@@ -34,7 +34,8 @@ struct OutageCause {
 struct OutageReport {
   RequestSet requests;
   Outage outage;
-  FailureCounts failures = {};  // Says what the requests of the set have met in it.
+  // The requests that began in the outage have met these. `outage.failures` is their sum.
+  FailureCounts failures = {};
   // If the outage hit only some requests, these count the other requests that succeeded during it,
   // and the other shards, clients or kinds of operations that had an outage at the same time.
   std::uint64_t other_successes = 0;

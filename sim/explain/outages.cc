@@ -17,6 +17,11 @@ void for_each_set(const ClientOperation& op, const RequestClasses& classes, cons
   visit(RequestSet{Kind::client, op.client.value});
 }
 
+// A request belongs to the outage in which it began, even if it fails long after that.
+bool has_begun_in(const Period& outage, Time began) {
+  return outage.from <= began && began < outage.to;
+}
+
 // Tracks the outages that hit only the writes, one kind of operation, one shard or one client.
 //
 // Each of these sets has outages as measure/outages.h defines them. One is partial if other
@@ -48,7 +53,10 @@ class PartialOutages {
         state.failures.clear();
       } else if (line.what() == RequestEvent::failed) {
         state.at_last_failure = after;
-        ++state.failures[line.failure];
+        const Time began = line.operation->invoked;
+        if (began >= state.outages.last_ended().to) ++state.failures[line.failure];
+        if (state.worst && has_begun_in(state.worst->outage, began))
+          ++state.worst->failures[line.failure];
       }
     });
     total_counts_ = after;
@@ -99,7 +107,7 @@ class PartialOutages {
     OutageTracker outages;
     RequestCounts at_outage_start;
     RequestCounts at_last_failure;
-    FailureCounts failures;  // These are those since the last success.
+    FailureCounts failures;  // Their requests began after the last success.
     std::optional<CandidateOutage> worst;
   };
 
@@ -188,10 +196,10 @@ class Outages final : public Explainer, public RunListener {
   void line(const HistoryLine& line) override {
     const Outage* ended = line.what() == RequestEvent::succeeded ? &outages_.last_ended() : nullptr;
     partial_outages_.record(line, ended);
-    if (line.what() == RequestEvent::failed) ++failures_since_success_[line.failure];
-    if (ended == nullptr || failures_since_success_.empty()) return;
-    if (ended->is_first || outages_.longest_after_first_success(line.at())->from == ended->from)
-      failures_by_outage_[ended->from] = failures_since_success_;
+    if (line.what() == RequestEvent::failed) count_failure(line.failure, line.operation->invoked);
+    if (ended == nullptr) return;
+    EndedOutage& longest = ended->is_first ? first_ : longest_later_;
+    if (ended->downtime() > longest.outage.downtime()) longest = {*ended, failures_since_success_};
     failures_since_success_.clear();
   }
 
@@ -245,6 +253,18 @@ class Outages final : public Explainer, public RunListener {
     std::uint64_t bytes = 0;  // This is 0 once the download is complete.
   };
 
+  struct EndedOutage {
+    Outage outage;
+    FailureCounts failures;
+  };
+
+  void count_failure(const RequestFailure& failure, Time began) {
+    if (began >= outages_.last_ended().to) ++failures_since_success_[failure];
+    for (EndedOutage* each : {&first_, &longest_later_}) {
+      if (has_begun_in(each->outage, began)) ++each->failures[failure];
+    }
+  }
+
   // The voters change after the listeners have seen the occurrence that changes them.
   void keep_voters() {
     const std::uint64_t changes = run_.observer.connectivity_changes();
@@ -255,16 +275,16 @@ class Outages final : public Explainer, public RunListener {
   void add(const std::optional<Outage>& outage) {
     const auto is_same = [&](const OutageReport& each) { return each.outage.from == outage->from; };
     if (!outage || std::ranges::any_of(reports_, is_same)) return;
-    reports_.push_back(
-        {{},
-         *outage,
-         outage->is_final ? failures_since_success_ : failures_by_outage_[outage->from]});
+    const EndedOutage& ended = outage->is_first ? first_ : longest_later_;
+    reports_.push_back({{}, *outage, outage->is_final ? failures_since_success_ : ended.failures});
   }
 
   void observe(const MeasuredRun& run, OutageReport& report) const {
     const auto is_during = [&](const Period& each) {
       return each.overlap(report.outage) > Duration{};
     };
+    report.outage.failures = 0;
+    for (const auto& [failure, count] : report.failures) report.outage.failures += count;
     report.harm = harm_of(report, run);
     report.has_failures = has_failures(report, run);
     std::ranges::copy_if(run.service.failovers(), std::back_inserter(report.leaderless), is_during);
@@ -285,8 +305,8 @@ class Outages final : public Explainer, public RunListener {
   const OutageTracker& outages_ = run_.observer.metrics().all().outages();
   PartialOutages partial_outages_{run_.scenario};
   FailureCounts failures_since_success_;
-  // Has the outages that were the longest when they ended. The key is the start.
-  std::map<Time, FailureCounts> failures_by_outage_;
+  EndedOutage first_;
+  EndedOutage longest_later_;
   std::map<NodeId, Download> downloads_;  // Has the latest of each node.
   std::map<Time, std::vector<Voters>> voters_since_{{Time{}, run_.observer.voters()}};
   std::uint64_t connectivity_changes_ = 0;
