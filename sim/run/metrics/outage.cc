@@ -31,13 +31,16 @@ const RequestTally& witnesses_of_leader(const ClientMetrics& all, const Metric&)
   return all.writes().begun() > 0 ? all.writes() : all.measured();
 }
 
-// Returns the longest downtime of those requests, and nothing if there were no requests.
+// Returns the longest downtime of those requests, and nothing if there were no requests. Like an
+// open request, the outage at the end of the run counts as it would end.
 template <auto Pick>
 MetricValue longest_outage(const MeasuredRun& run, const Metric& metric) {
   const RequestTally& requests = Pick(run.requests, metric);
-  if (const std::optional<Outage>& longest = requests.longest_outage())
-    return requests.is_down() ? unfinished_outage(longest->downtime())
-                              : MetricValue::exact(longest->downtime());
+  if (const std::optional<Outage>& longest = requests.longest_outage()) {
+    if (requests.is_down()) return unfinished_outage(longest->downtime());
+    const Outage last = requests.final_outage(run.world.now(), /*may_be_over=*/false).outage;
+    return MetricValue::exact(std::max(longest->downtime(), last.downtime()));
+  }
   if (!requests.selection().has_only_writes) return no_requests(metric);
   return MetricValue{}.because("no_writes", "no operation changed data",
                                "add writes to workload.operations");
@@ -59,13 +62,14 @@ MetricValue follow_outage(const MeasuredRun& run, Continuation& copy, const Requ
   return last().outlasts_workload ? outlasting_workload(length) : MetricValue::exact(length);
 }
 
-// `leaders` are those of the run or of its copy. A failover that begins after the run is left out.
+// `leaders` are those of the run or of its copy. A failover that begins after the run is left out,
+// and so is the warm-up.
 MetricValue time_without_leader(const MeasuredRun& run, const LeaderTimeline& leaders, Time now) {
   Duration longest;
   bool is_under_way = false;
   for (const Failover& each : leaders.failovers(now)) {
     if (!run.service.has_node(each.old_leader) || each.from > run.world.now()) continue;
-    longest = std::max(longest, each.length());
+    longest = std::max(longest, each.overlap({run.scenario.measured_from(), Time::max()}));
     is_under_way |= !each.is_complete;
   }
   return is_under_way ? MetricValue::at_least(longest).because("failover_unfinished",
