@@ -148,8 +148,6 @@ class FaultInjector {
   bool has_left_fault_model() const { return has_left_fault_model_; }
   // When the last fault ended; nothing while a fault is active or still to come.
   std::optional<Time> healed_at() const;
-  // When the latest fault so far ended; Time::max() while one is active.
-  Time quiet_since() const { return active_.empty() ? last_fault_end_ : Time::max(); }
 
  private:
   // At the same instant, ends come before begins: a fault covers a half-open interval.

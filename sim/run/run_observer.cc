@@ -324,7 +324,7 @@ void RunObserver::verify_changed_nodes(const World& world) {
 
 [[gnu::flatten]] void RunObserver::record(const HistoryLine& line) {
   if (recorder_ != nullptr) recorder_->line(line);
-  metrics_.record(line, injector_);
+  metrics_.record(line, faults_so_far());
   injector_.leaders().set_client_outage_start(
       std::min(metrics_.all().down_since(), metrics_.writes().down_since()));
   for (RunListener* each : line_listeners_) each->line(line);

@@ -64,6 +64,7 @@ class RunObserver final : public Observer {
   const Checks& checks() const { return checks_; }
   Violations& violations() { return checks_.violations(); }
   const Violations& violations() const { return checks_.violations(); }
+  FaultsSoFar faults_so_far() const { return {injector_.history(), checks_.faults().periods()}; }
   const ClientMetrics& metrics() const { return metrics_; }
   ClientMetrics& metrics() { return metrics_; }
   const HistoryRecorder& history() const { return history_; }

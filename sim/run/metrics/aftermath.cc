@@ -57,7 +57,7 @@ ClientMetrics estimate_open_requests(const RunView& run) {
   using enum RequestTally::Guess;
   const Time now = run.world.now();
   ClientMetrics tallies = run.observer.metrics();
-  tallies.end_duration(now, run.simulation.workload_start, run.injector);
+  tallies.end_duration(now, run.simulation.workload_start, run.observer.faults_so_far());
   run.observer.history().for_each_open([&](const ClientOperation& op) {
     const bool is_late = now - op.invoked > slowest_success(tallies);
     tallies.give_up(op, now, !is_late ? succeeds : run.status.is_stopped ? is_overdue : fails);
@@ -69,7 +69,8 @@ Continuation::Continuation(const RunView& run)
     : run_(run),
       copy_(run.simulation),
       events_left_(run.world.counters().events + extra_event_budget(run.scenario)) {
-  copy_.observer.metrics().end_duration(now(), copy_.workload_start, copy_.injector);
+  copy_.observer.metrics().end_duration(now(), copy_.workload_start,
+                                        copy_.observer.faults_so_far());
   copy_.catch_ups.ignore_after(now());
   run.observer.history().for_each_open([&](const ClientOperation& op) {
     while (copy_.world.is_paused(op.client)) copy_.world.resume(op.client);

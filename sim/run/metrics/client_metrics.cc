@@ -25,7 +25,7 @@ ClientMetrics::ClientMetrics(const Scenario& scenario, bool splits_at_faults)
   phases_ = {{}, {not_yet}, {not_yet}};
 }
 
-void ClientMetrics::record(const HistoryLine& line, const FaultInjector& injector) {
+void ClientMetrics::record(const HistoryLine& line, const FaultsSoFar& faults) {
   const ClientOperation& op = *line.operation;
   for (RequestTally& each : tallies_) each.record(line);
   OperationTally& tally = operations_[op.operation];
@@ -37,7 +37,7 @@ void ClientMetrics::record(const HistoryLine& line, const FaultInjector& injecto
   tally.ok += op.succeeded();
   last_return_ = op.returned;
   if (phases_.empty()) return;
-  if (!has_duration_ended_) split_at_faults(injector);
+  if (!has_duration_ended_) split_at_faults(faults);
   add_to_phases(op, line.failure);
 }
 
@@ -46,15 +46,26 @@ void ClientMetrics::add_to_phases(const ClientOperation& op, const RequestFailur
   for (SelectedRequests& each : phases_) each.add(op, failure);
 }
 
+// An overload is an effect of the load, and the wait for a write does no harm before its crash.
+Time ClientMetrics::end_of_faults(std::span<const FaultPeriod> periods) {
+  for (; ended_periods_ < periods.size(); ++ended_periods_) {
+    const FaultPeriod& each = periods[ended_periods_];
+    if (each.name == cpu_overloaded || each.name == condition::CrashOnWrite::name) continue;
+    if (each.is_open()) return Time::max();
+    last_fault_end_ = std::max(last_fault_end_, each.until);
+  }
+  return last_fault_end_;
+}
+
 // A border is known before any request beyond it has ended.
-[[gnu::noinline]] void ClientMetrics::split_at_faults(const FaultInjector& injector) {
+[[gnu::noinline]] void ClientMetrics::split_at_faults(const FaultsSoFar& faults) {
   Period& during = phases_[1].selection.span;
   if (during.from == Time::max()) {
-    const auto first = std::ranges::find_if(injector.history(), &FaultRecord::fired);
-    if (first == injector.history().end()) return;
+    const auto first = std::ranges::find_if(faults.firings, &FaultRecord::fired);
+    if (first == faults.firings.end()) return;
     phases_[0].selection.span.to = during.from = first->fault.at;
   }
-  const Time end = std::max(during.from, injector.quiet_since());
+  const Time end = std::max(during.from, end_of_faults(faults.periods));
   // A further fault makes what came after the earlier ones a part of the middle phase.
   if (end != during.to) phases_[1].requests.add(std::exchange(phases_[2].requests, {}));
   phases_[2].selection.span.from = during.to = end;
@@ -66,7 +77,7 @@ std::vector<SelectedRequests> ClientMetrics::phases() const {
 }
 
 // A finite workload lasts until its last request has ended, so that a backlog lowers the rate.
-void ClientMetrics::end_duration(Time now, Time workload_start, const FaultInjector& injector) {
+void ClientMetrics::end_duration(Time now, Time workload_start, const FaultsSoFar& faults) {
   const std::optional<Workload>& workload = scenario_->workload;
   Period asking{workload && !workload->script ? workload_start : first_invocation_, now};
   if (workload && workload->is_finite() && !has_awaited_requests()) {
@@ -77,7 +88,7 @@ void ClientMetrics::end_duration(Time now, Time workload_start, const FaultInjec
   has_duration_ended_ = true;
   for (RequestTally& each : tallies_)
     each.end_duration(now, asking, begun_, workload && workload->may_be_over(now));
-  if (!phases_.empty()) split_at_faults(injector);
+  if (!phases_.empty()) split_at_faults(faults);
   for (SelectedRequests& each : phases_) each.close(asking);
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -11,13 +12,18 @@
 
 namespace ballast {
 
+struct FaultsSoFar {
+  std::span<const FaultRecord> firings;
+  std::span<const FaultPeriod> periods;
+};
+
 class ClientMetrics {
  public:
   ClientMetrics(const Scenario& scenario, bool splits_at_faults);
 
-  void record(const HistoryLine& line, const FaultInjector& injector);
+  void record(const HistoryLine& line, const FaultsSoFar& faults);
   // These two pass the call on to each RequestTally.
-  void end_duration(Time now, Time workload_start, const FaultInjector& injector);
+  void end_duration(Time now, Time workload_start, const FaultsSoFar& faults);
   void give_up(const ClientOperation& op, Time now, RequestTally::Guess guess);
 
   const RequestTally& all() const { return tallies_[0]; }
@@ -38,10 +44,14 @@ class ClientMetrics {
   bool has_awaited_requests() const { return all().requests().count() < all().begun(); }
 
  private:
-  void split_at_faults(const FaultInjector& injector);
+  void split_at_faults(const FaultsSoFar& faults);
+  // Returns Time::max() while a fault holds.
+  Time end_of_faults(std::span<const FaultPeriod> periods);
   void add_to_phases(const ClientOperation& op, const RequestFailure& failure);
 
   const Scenario* scenario_;
+  std::size_t ended_periods_ = 0;  // So many at the start of the timeline of faults are over.
+  Time last_fault_end_;
   std::vector<RequestTally> tallies_;
   std::map<std::string, std::size_t> tally_by_selection_{{"", 0}};
   std::vector<SelectedRequests> phases_;
