@@ -6,6 +6,7 @@
 #include "sim/run/round_trip.h"
 #include "sim/run/simulation.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/tiers.h"
 
 namespace ballast {
 namespace {
@@ -14,13 +15,16 @@ namespace {
 constexpr std::int64_t max_timeouts_to_elect = 10;
 constexpr std::uint64_t max_events_per_node = 2'000;
 
-// Maps each group that may elect a leader to its timeout. A program shows only in the run whether
-// it does, by standing for election within its timeout.
+// Maps each group of the service that may elect a leader to its timeout. A program shows only in
+// the run whether it does, by standing for election within its timeout.
 std::map<std::size_t, Duration> electing_groups(const Scenario& scenario) {
   std::map<std::size_t, Duration> timeouts;
+  const std::vector<bool> is_of_service = groups_connected_to(
+      static_cast<std::size_t>(&scenario.workload_target() - scenario.groups.data()),
+      scenario.groups);
   for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
     const NodeGroup& group = scenario.groups[g];
-    if (group.states_leader() || (group.program && group.count > 1))
+    if (is_of_service[g] && (group.states_leader() || (group.program && group.count > 1)))
       timeouts[g] = std::min(group.traits().inactivity_timeout, inactivity_timeout_of(scenario));
   }
   return timeouts;

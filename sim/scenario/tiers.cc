@@ -27,6 +27,11 @@ std::int64_t size_of_call_tree(const Scenario& scenario, const NodeGroup& asked,
   return largest;
 }
 
+// A program can reach any other program, and a group that looks up its peers any group.
+bool may_talk_to(const NodeGroup& group, const NodeGroup& other) {
+  return group.has_member(other) || group.connects() || (group.program && other.program);
+}
+
 }  // namespace
 
 bool has_tiers(const Scenario& scenario) {
@@ -76,6 +81,22 @@ std::int64_t max_requests_per_request(const Scenario& scenario) {
   if (!scenario.workload || !has_tiers(scenario)) return 1;
   std::map<std::string_view, std::int64_t> known;
   return size_of_call_tree(scenario, scenario.workload_target(), known);
+}
+
+std::vector<bool> groups_connected_to(std::size_t first, const std::vector<NodeGroup>& groups) {
+  std::vector<bool> is_connected(groups.size());
+  is_connected[first] = true;
+  for (std::vector<std::size_t> open{first}; !open.empty();) {
+    const NodeGroup& reached = groups[open.back()];
+    open.pop_back();
+    for (std::size_t g = 0; g < groups.size(); ++g) {
+      if (is_connected[g] || !(may_talk_to(reached, groups[g]) || may_talk_to(groups[g], reached)))
+        continue;
+      is_connected[g] = true;
+      open.push_back(g);
+    }
+  }
+  return is_connected;
 }
 
 }  // namespace ballast

@@ -22,6 +22,8 @@ bool has_interchangeable_servers(const Scenario& scenario);
 
 // Returns `first` and all groups that its requests lead to, nearest first. Ignores unknown names.
 std::vector<const NodeGroup*> tiers_from(const Scenario& scenario, const NodeGroup& first);
+// Returns for each group whether messages may pass between it and the first, over any others.
+std::vector<bool> groups_connected_to(std::size_t first, const std::vector<NodeGroup>& groups);
 // Whether the group's calls lead back to it.
 bool calls_itself(const Scenario& scenario, const NodeGroup& group);
 

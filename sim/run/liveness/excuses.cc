@@ -7,6 +7,7 @@
 #include "sim/base/random.h"
 #include "sim/base/text.h"
 #include "sim/run/liveness/request_classes.h"
+#include "sim/scenario/tiers.h"
 
 namespace ballast {
 namespace {
@@ -231,28 +232,6 @@ constexpr ExcuseRule excuse_rules[] = {
     // Other random choices must not end the stall.
     {"unlucky_timeouts", unlucky_timeouts, ClaimState::undecided},
     {"unlucky_requests", unlucky_requests, ClaimState::undecided, /*spares_optional_check=*/true}};
-
-// A program can reach any other program, and a group that looks up its peers any group.
-bool may_talk_to(const NodeGroup& group, const NodeGroup& other) {
-  return group.has_member(other) || group.connects() || (group.program && other.program);
-}
-
-// Returns for each group whether messages may pass between it and the first, over any others.
-std::vector<bool> groups_connected_to(std::size_t first, const std::vector<NodeGroup>& groups) {
-  std::vector<bool> is_connected(groups.size());
-  is_connected[first] = true;
-  for (std::vector<std::size_t> open{first}; !open.empty();) {
-    const NodeGroup& reached = groups[open.back()];
-    open.pop_back();
-    for (std::size_t g = 0; g < groups.size(); ++g) {
-      if (is_connected[g] || !(may_talk_to(reached, groups[g]) || may_talk_to(groups[g], reached)))
-        continue;
-      is_connected[g] = true;
-      open.push_back(g);
-    }
-  }
-  return is_connected;
-}
 
 }  // namespace
 
