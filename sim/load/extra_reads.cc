@@ -19,9 +19,9 @@ std::optional<PlannedRead> ReadBackQueue::take() {
 
 Time FinalReadQueue::queue_due_turns(Time now) {
   if (!schedule_) return Time::max();
-  for (; next_target_ < target_count_; ++next_target_) {
-    if (const Time turn = schedule_->turn(next_target_); turn > now) return turn;
-    for (const std::uint64_t key : changed_keys_) queued_.push({key, next_target_});
+  for (; next_turn_ < turns_; ++next_turn_) {
+    if (const Time turn = schedule_->turn(next_turn_); turn > now) return turn;
+    for (const std::uint64_t key : changed_keys_) queued_.push({key, next_turn_ % target_count_});
   }
   return Time::max();
 }

@@ -1,6 +1,7 @@
 // Plans the reads that a client adds to its workload in order to expose stale or lost data.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -51,7 +52,9 @@ class ReadBackQueue {
 class FinalReadQueue {
  public:
   FinalReadQueue(const std::optional<FinalReads>& schedule, std::uint32_t target_count)
-      : schedule_(schedule), target_count_(target_count) {}
+      : schedule_(schedule),
+        target_count_(target_count),
+        turns_(std::max(target_count, schedule ? schedule->turns : 0)) {}
 
   void note_command(const Command& command) {
     if (schedule_ && may_change_key(command)) changed_keys_.insert(command.key);
@@ -70,7 +73,7 @@ class FinalReadQueue {
   // Random and recorded requests pause from the first turn to the end of the last. Returns the rest
   // of that pause, which is zero or negative at all other times.
   Duration workload_pause_left(Time now) const {
-    return schedule_ && now >= *schedule_->at ? schedule_->turn(target_count_) - now : Duration{};
+    return schedule_ && now >= *schedule_->at ? schedule_->turn(turns_) - now : Duration{};
   }
 
  private:
@@ -79,7 +82,8 @@ class FinalReadQueue {
 
   std::optional<FinalReads> schedule_;
   std::uint32_t target_count_;
-  std::uint32_t next_target_ = 0;
+  std::uint32_t turns_;
+  std::uint32_t next_turn_ = 0;
   std::uint32_t outstanding_ = 0;
   std::set<std::uint64_t> changed_keys_;
   Ring<PlannedRead> queued_;

@@ -140,6 +140,7 @@ struct ChosenJobModel {
 struct FinalReads {
   std::optional<Time> at;  // Scenario::final_reads() fills in the default.
   Duration interval = 1_s;
+  std::uint32_t turns = 0;  // Scenario::final_reads() fills this in too.
   // Returns the time at which a server's turn begins; `server` counts from 0. With n servers,
   // turn(n) is the end of the last turn. REQUIRES `at`.
   Time turn(std::size_t server) const {

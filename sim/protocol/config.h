@@ -66,6 +66,10 @@ struct Traits {
   // Whether every node gets every entry and shows that by Committed, Executed, Decided or a fact
   // with FactOptions::executed. A rolling restart can then wait until a node has caught up.
   bool replicates_log = false;
+  // For how long reads at all nodes may miss a write that some replica has, without any fault.
+  Duration replica_hidden_for = {};
+  // Whether the options schedule an incident, such as a drain. Runs then keep their duration.
+  bool schedules_incident = false;
   // Whether each node serves requests without the others, so that a health check says it all.
   bool independent_nodes = false;
   // Whether a real proxy may send the group jobs over HTTP. A health check then arrives as a

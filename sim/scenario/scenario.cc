@@ -135,7 +135,13 @@ void Scenario::end_at(Duration end) {
 
 std::optional<FinalReads> Scenario::final_reads() const {
   std::optional<FinalReads> reads = workload ? workload->final_reads : std::nullopt;
-  if (reads && !reads->at) reads->at = saturating_add(Time{} + duration, 1_ns);
+  if (!reads) return reads;
+  reads->turns = workload_target().count;
+  if (reads->at) return reads;
+  reads->at = saturating_add(Time{} + duration, 1_ns);
+  // Behind a balancer, the reads take as many turns as they would without it.
+  for (const NodeGroup* store : serving_groups(workload_target()))
+    reads->turns = std::max(reads->turns, store->count);
   return reads;
 }
 

@@ -56,7 +56,12 @@ struct StoreConfig : AlgorithmConfig, AdmissionControl {
   Support support(Operation) const override { return {.linearizable = false}; }
   // checks/duties.cc says which nodes the liveness check may leave dead.
   Traits traits() const override {
-    return {.inactivity_timeout = timeout * 2, .quorums = quorum::Grid{1}, .states_voters = true};
+    const bool reads_find_writes = r + w > n || (ask_all && read_repair);
+    const Duration spreading = anti_entropy ? *anti_entropy * 2 : Duration::max();
+    return {.inactivity_timeout = timeout * 2,
+            .quorums = quorum::Grid{1},
+            .replica_hidden_for = reads_find_writes ? Duration{} : spreading,
+            .states_voters = true};
   }
   // A write has two rounds with two other replicas, and a node answers as many as it begins.
   void adapt_defaults(const CpuCosts& cpu) override {

@@ -31,7 +31,7 @@ class SessionTimelines {
     for (std::uint32_t i = 0; i < workload.clients; ++i)
       clients_.emplace_back().sessions.resize(loop.sessions_of(i, workload.clients));
     if (const std::optional<FinalReads> reads = run.scenario.final_reads())
-      final_reads_ = {*reads->at, reads->turn(run.scenario.workload_target().count)};
+      final_reads_ = {*reads->at, reads->turn(reads->turns)};
   }
 
   void record(const HistoryLine& line, AvailabilityTally& tally) {

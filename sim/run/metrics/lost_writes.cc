@@ -12,8 +12,8 @@ namespace {
 
 // REQUIRES final reads, and a history.
 LostWrites losses_so_far(const RunView& run) {
-  return count_lost_writes(run.observer.history().kept_operations(),
-                           *run.scenario.final_reads()->at, run.scenario.workload_target().count);
+  const FinalReads reads = *run.scenario.final_reads();
+  return count_lost_writes(run.observer.history().kept_operations(), *reads.at, reads.turns);
 }
 
 // Goes on with the run for the final reads that follow its duration. No fault begins or ends.
@@ -23,7 +23,8 @@ class FinalReadPhase final : public RunCheck {
 
   // Many keys need longer than their turns, so this waits for as long as the reads settle keys.
   void extend(RunExtension& extension) override {
-    Time end = run_.scenario.final_reads()->turn(run_.scenario.workload_target().count);
+    const FinalReads reads = *run_.scenario.final_reads();
+    Time end = reads.turn(reads.turns);
     for (std::uint64_t before = ~std::uint64_t{0}; run_until(end, extension);) {
       const std::uint64_t unsettled = losses_so_far(run_).unsettled_keys;
       if (unsettled == 0 || unsettled >= std::exchange(before, unsettled)) return;
@@ -53,6 +54,13 @@ bool has_fault_changed_since(Time since, const RunView& run) {
   });
 }
 
+bool may_last_turn_be_stale(const FinalReads& reads, const Scenario& scenario) {
+  return std::ranges::any_of(
+      scenario.serving_groups(scenario.workload_target()), [&](const NodeGroup* store) {
+        return store->traits().replica_hidden_for > reads.turn(reads.turns - 1) - *reads.at;
+      });
+}
+
 MetricValue lost_write_count(const MeasuredRun& run, const Metric&) {
   const Scenario& scenario = run.scenario;
   const std::optional<FinalReads> reads = scenario.final_reads();
@@ -66,6 +74,10 @@ MetricValue lost_write_count(const MeasuredRun& run, const Metric&) {
     return MetricValue{}.because("custom_operations",
                                  "a custom operation may have changed what was written");
   const LostWrites losses = losses_so_far(run);
+  if (losses.count > 0 && may_last_turn_be_stale(*reads, scenario))
+    return MetricValue::at_least(0).because(
+        "final_reads_incomplete", "the final reads may have missed the replicas that have a write",
+        "raise workload.final_reads.interval beyond the time that the replicas need to agree");
   const MetricValue limit = MetricValue::at_least(losses.count);
   if (run.observer.operation_counts().of_kind(Operation::add).ok > 0)
     return limit.because("counter_names_no_write",
