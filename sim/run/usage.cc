@@ -57,13 +57,18 @@ UsageMark mark_usage(const Scenario& scenario, const World& world) {
   return mark;
 }
 
-BusyResources busiest_since(const UsageMark& since, const Scenario& scenario, const World& world) {
+std::vector<BusyResources> busy_since(const UsageMark& since, const Scenario& scenario,
+                                      const World& world) {
   if (world.now() <= since.at) return {};
   std::vector<Usage> usage = since.usage;
   usage.resize(scenario.server_count());
   for (std::uint32_t i = 0; i < usage.size(); ++i) usage[i].add(world.machine({i + 1}).usage);
+  return busy_by_server(scenario, usage, world.now() - since.at);
+}
+
+BusyResources busiest_of(const std::vector<BusyResources>& servers) {
   BusyResources busiest;
-  for (const BusyResources& server : busy_by_server(scenario, usage, world.now() - since.at)) {
+  for (const BusyResources& server : servers) {
     for (std::size_t r = 0; r < resource_count; ++r) {
       if (server[r].share > busiest[r].share) busiest[r] = server[r];
     }
@@ -73,7 +78,7 @@ BusyResources busiest_since(const UsageMark& since, const Scenario& scenario, co
 
 std::string overloaded_resource(const Scenario& scenario, const World& world,
                                 const UsageMark& since) {
-  const auto busiest = busiest_since(since, scenario, world);
+  const auto busiest = busiest_of(busy_since(since, scenario, world));
   const auto bottleneck = std::ranges::max_element(busiest, {}, &BusiestNode::share);
   if (!is_full(*bottleneck)) return {};
   return Sentence("{} is overloaded ({}{})", bottleneck->node,

@@ -40,8 +40,10 @@ struct UsageMark {
   std::vector<Usage> usage = {};
 };
 UsageMark mark_usage(const Scenario& scenario, const World& world);
-// Returns the busiest servers from the mark until now. All are unset if no time has passed.
-BusyResources busiest_since(const UsageMark& since, const Scenario& scenario, const World& world);
+// Returns how busy each server was from the mark until now, and nothing if no time has passed.
+std::vector<BusyResources> busy_since(const UsageMark& since, const Scenario& scenario,
+                                      const World& world);
+BusyResources busiest_of(const std::vector<BusyResources>& servers);
 
 // Names a resource that has been busy for nine tenths of the time since the mark, as in "n4 is
 // overloaded (cpu, mostly receiving Prepare)". Empty if there is none.

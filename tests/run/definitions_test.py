@@ -98,3 +98,71 @@ def test_a_frozen_balancer_gets_the_blame_for_its_timeouts(folder):
                 "workload": {"arrivals": {"poisson": "100/s"}, "retry_after": None},
                 "faults": [{"at": "1s", "for": "5s", "pause": "lb"}]}
     assert {row["peer"] for row in answer(folder, scenario)["failures"]} == {"lb"}
+
+
+WEB = {"nodes": {"web": {"algorithm": "endpoint", "config": {"service": "1ms"}}},
+       "workload": {"arrivals": {"poisson": "50/s"}}}
+
+
+@pytest.mark.needs("balancing")
+def test_an_outage_has_the_failures_of_the_requests_that_began_in_it(folder):
+    crash, pause = {"at": "1s", "for": "1s", "crash": 1}, {"at": "5500ms", "for": "2s", "pause": 1}
+    frozen, = answer(folder, WEB | {"faults": [crash, pause]})["outages"]
+    assert frozen["from"] > 5 * SECOND and frozen["failed"] == 0
+    assert "requests_failed" not in [each["code"] for each in frozen["observed"]]
+    told = answer(folder, WEB | {"faults": [crash]})
+    assert told["outages"][0]["failed"] == told["failures"][0]["count"] > 30
+
+
+@pytest.mark.needs("balancing")
+def test_the_outage_at_the_end_counts_as_it_would_end(folder):
+    late = WEB | {"faults": [{"at": "9500ms", "for": "3s", "pause": 1}]}
+    outage = answer(folder, late, "--metrics", "longest_outage")["metrics"]["longest_outage_ns"]
+    assert outage == pytest.approx(3 * SECOND, rel=0.05)
+
+
+@pytest.mark.needs("raft")
+@pytest.mark.parametrize("fault", [{"drop_inbound": "leader"}, {"crash": "leader"}])
+def test_a_failover_in_the_warm_up_does_not_count(fault, folder):
+    answer(folder, RAFT | {"faults": [{"at": "1s", "for": "3s"} | fault]},
+           "--require", "failover_time<100ms", "--set", "workload.measure_from=5s")
+
+
+@pytest.mark.needs("raft", "balancing")
+def test_clients_do_not_wait_for_a_group_outside_their_service(folder):
+    other = {"count": 3, "algorithm": "raft", "config": {"election_timeout": ["4s", "5s"]}}
+    scenario = WEB | {"nodes": WEB["nodes"] | {"other": other},
+                      "faults": [{"at": "1s", "for": "2s", "crash": "web"}]}
+    answer(folder, scenario, "--require", "failed<1%", code=3)
+
+
+@pytest.mark.needs("raft")
+@pytest.mark.parametrize("faults", [
+    [{"at": "3s", "write_error": {"nodes": "leader", "down": "1s"}}],
+    [{"at": "3s", "for": "5s", "crash": 1}, {"at": "4s", "restart": 1}]])
+def test_the_last_phase_begins_when_the_node_is_back(faults, folder):
+    after = answer(folder, RAFT | {"faults": faults})["phases"][-1]
+    assert (after["phase"], after["from_ns"]) == ("after", pytest.approx(4 * SECOND, rel=0.05))
+
+
+@pytest.mark.needs("replication", "balancing")
+@pytest.mark.parametrize("anti_entropy, front, code", [
+    ("1s", {"lb": {"algorithm": "balancer", "members": ["db"]}}, 0), ("30s", {}, 2), (None, {}, 2)])
+def test_a_replica_that_no_read_has_asked_has_lost_nothing(anti_entropy, front, code, folder):
+    config = {"r": 1, "w": 1, "ask_all": False, "anti_entropy": anti_entropy}
+    store = {"db": {"count": 3, "algorithm": "quorum_store", "config": config}}
+    answer(folder, {"nodes": front | store, "workload": {}}, "--require", "lost_writes<=0",
+           code=code)
+
+
+@pytest.mark.needs("balancing")
+def test_utilisation_and_the_rates_of_tiers_leave_out_the_warm_up(folder):
+    web = {"service": "1ms", "warm_up": {"factor": 9, "for": "4s"}, "cache": {"keys": 10},
+           "async": True, "calls": [{"to": "db"}]}
+    scenario = {"nodes": {"web": {"algorithm": "endpoint", "config": web},
+                          "db": {"algorithm": "endpoint", "config": {"service": "1ms"}}},
+                "workload": {"arrivals": {"periodic": "100/s"}, "keys": 10, "measure_from": "5s"}}
+    metrics = answer(folder, scenario, "--metrics",
+                     "workers_utilisation,web.goodput,db.offered_load")["metrics"]
+    assert metrics["workers_utilisation"] == pytest.approx(0.1, rel=0.02)
+    assert (metrics["web.goodput"], metrics["db.offered_load"]) == (pytest.approx(100, rel=0.01), 0)

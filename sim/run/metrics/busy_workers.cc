@@ -29,18 +29,16 @@ void BusyWorkers::see(const Occurrence& seen, const World& world) {
   last_at_ = seen.at;
 }
 
-BusiestNode BusyWorkers::busiest(const World& world) const {
-  BusiestNode most;
-  if (world.now() == begun_) return most;
-  for (NodeId node{1}; node.value <= servers_.size(); node = node.next()) {
+void BusyWorkers::replace_estimates(std::vector<BusyResources>& servers, const World& world) const {
+  for (NodeId node{1}; node.value <= servers.size(); node = node.next()) {
+    if (!world.process(node).busy_share()) continue;
     Server server = servers_[node.value - 1];
     if (node == last_node_) server.set_share(busy_millionths(node, world), last_at_);
     server.set_share(0, world.now());
     const auto share =
         static_cast<std::uint64_t>(server.busy / static_cast<Wide>((world.now() - begun_).ns));
-    if (share > most.share) most = {node, share, {}};
+    servers[node.value - 1][static_cast<std::size_t>(Resource::workers)] = {node, share};
   }
-  return most;
 }
 
 }  // namespace ballast

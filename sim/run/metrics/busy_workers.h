@@ -19,8 +19,9 @@ class BusyWorkers {
   BusyWorkers(std::uint32_t servers, const World& world);
 
   void see(const Occurrence& seen, const World& world);
-  // The node is unset if no server has had a busy worker.
-  BusiestNode busiest(const World& world) const;
+  // Takes the result of busy_since(), which estimates the workers from requests and capacity. That
+  // leaves out their waiting for calls, and stays only for servers that do not show their workers.
+  void replace_estimates(std::vector<BusyResources>& servers, const World& world) const;
 
  private:
   // Shares are in millionths.

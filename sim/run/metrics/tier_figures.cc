@@ -12,7 +12,7 @@ using TierFigure = MetricValue (*)(const TierReport& tier, const MeasuredRun& ru
 
 MetricValue per_second(std::uint64_t count, const MeasuredRun& run) {
   return MetricValue::quotient(MetricUnit::number, Wide{count} * static_cast<Wide>((1_s).ns),
-                               run.requests.all().requests().throughput.ns);
+                               run.requests.measured().requests().throughput.ns);
 }
 
 MetricValue requests_of(const TierReport& tier, const MeasuredRun&) {
@@ -42,31 +42,62 @@ bool is_of_answers(MetricUnit unit) {
   return unit == MetricUnit::duration || unit == MetricUnit::share;
 }
 
-// A figure with a selection has a meter of its own.
-template <TierFigure Figure>
-class OfTier final : public ListeningMetric {
+// The table of tiers has all requests, so a selection or a warm-up needs a meter of its own.
+class MetricOfTiers : public ListeningMetric {
  public:
-  OfTier(const RunView& run, const Metric& metric) : ListeningMetric(run, metric) {
-    const bool has_warmup = is_of_answers(metric.unit) && run.scenario.measured_from() > Time{};
-    if ((!metric.selection().empty() || has_warmup) && run.scenario.workload)
+  MetricOfTiers(const RunView& run, const Metric& metric) : ListeningMetric(run, metric) {
+    if ((!metric.selection().empty() || run.scenario.measured_from() > Time{}) &&
+        run.scenario.workload)
       meter_.emplace(run.scenario, selection_);
   }
 
   OccurrenceMask wants() const override { return meter_ ? meter_->wants() : 0; }
   void see(const Occurrence& seen, const World& world) override { meter_->see(seen, world); }
 
-  MetricValue value(const MeasuredRun& run) const override {
-    const std::string group(metric_.figure().substr(0, metric_.figure().rfind('.')));
-    const std::vector<TierReport>& tiers = meter_ ? meter_->reports(run.world) : run.tiers;
-    const auto tier = std::ranges::find(tiers, group, &TierReport::group);
-    if (tier != tiers.end()) return Figure(*tier, run);
-    return MetricValue{}.because(
-        "no_such_tier", formatted("no request of the workload leads to {}", in_quotes(group)));
+ protected:
+  std::vector<TierReport> tiers_of(const MeasuredRun& run) const {
+    return meter_ ? meter_->reports(run.world) : run.tiers;
   }
 
  private:
   std::optional<TierMeter> meter_;
 };
+
+template <TierFigure Figure>
+struct OfTier final : MetricOfTiers {
+  using MetricOfTiers::MetricOfTiers;
+
+  MetricValue value(const MeasuredRun& run) const override {
+    const std::string group(metric_.figure().substr(0, metric_.figure().rfind('.')));
+    const std::vector<TierReport> tiers = tiers_of(run);
+    const auto tier = std::ranges::find(tiers, group, &TierReport::group);
+    if (tier != tiers.end()) return Figure(*tier, run);
+    return MetricValue{}.because(
+        "no_such_tier", formatted("no request of the workload leads to {}", in_quotes(group)));
+  }
+};
+
+// Says how much load retries and hedges add, without naming a tier.
+struct HighestAmplification final : MetricOfTiers {
+  using MetricOfTiers::MetricOfTiers;
+
+  MetricValue value(const MeasuredRun& run) const override {
+    MetricValue highest = no_requests();
+    for (const TierReport& tier : tiers_of(run)) {
+      if (const MetricValue own = tier.amplification(); own.value > highest.value) highest = own;
+    }
+    return highest;
+  }
+};
+
+const RegisterMetric amplification_metric(
+    {.info = {"amplification", MetricUnit::number,
+              "The attempts for each different request, at the tier or behind the balancer where "
+              "that is highest."},
+     .rank = 100,
+     .needs = MetricNeeds::tiers,
+     .is_on_demand = true,
+     .make = make_listening<HighestAmplification>});
 
 template <TierFigure Figure>
 struct RegisterTierFigure : RegisterMetric {

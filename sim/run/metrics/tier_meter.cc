@@ -71,7 +71,8 @@ void TierMeter::see(const Occurrence& seen, const World& world) {
   const bool is_received = seen.what == OccurrenceKind::received;
   if (seen.payload.type == Pools::answer_type) {
     if (!is_received && own != nullptr) see_answer_sent(*own, seen, world);
-    if (is_received && other != nullptr && is_awaited_success(seen, other->is_replicated, world)) {
+    if (is_received && other != nullptr && selection_.has_time(seen.at) &&
+        is_awaited_success(seen, other->is_replicated, world)) {
       const RequestId request = world.pools().answers()[seen.payload.slot].request;
       other->present.good += other->mark(request, &SeenRequests::good);
     }
@@ -87,7 +88,8 @@ void TierMeter::read_queue(NodeId node, const World& world) {
   TierInterval& present = tier->present;
   present.queued =
       present.queued - std::exchange(servers_[node.value].queue_length, queued) + queued;
-  present.max_queued = std::max(present.max_queued, present.queued);
+  if (selection_.has_time(world.now()))
+    present.max_queued = std::max(present.max_queued, present.queued);
 }
 
 void TierMeter::see_crash(Tier& tier, NodeId node) {
@@ -124,8 +126,11 @@ void TierMeter::track_transit(const Occurrence& seen, const World& world) {
 void TierMeter::see_request_received(Tier& tier, const Occurrence& seen, const World& world) {
   const Pool<Request>& requests = world.pools().requests();
   const Request& request = requests[seen.payload.slot];
-  ++tier.present.attempts;
-  tier.report.requests += tier.mark(request.id, &SeenRequests::arrived);
+  const bool is_first_attempt = tier.mark(request.id, &SeenRequests::arrived);
+  if (selection_.has_time(seen.at)) {
+    ++tier.present.attempts;
+    tier.report.requests += is_first_attempt;
+  }
   const std::optional<Transit> transit = in_transit_.take(seen.message);
   const Time arrival = transit ? transit->arrival(seen.at) : seen.at;
   if (!tier.report.answers || !has_tags(seen, seen.peer, world) || !selection_.has_time(arrival))

@@ -19,7 +19,7 @@ namespace ballast {
 class TierMeter final : public RunListener {
  public:
   // The selection picks attempts by their operation, their sender, and the time of their arrival.
-  // Only the figures of answers are valid then. REQUIRES a validated scenario with a workload.
+  // The counts follow only its span of time. REQUIRES a validated scenario with a workload.
   explicit TierMeter(const Scenario& scenario, RequestSelection selection = {});
 
   OccurrenceMask wants() const override {

@@ -20,8 +20,9 @@ class Utilisation final : public ListeningMetric {
   }
 
   // The idle time before the first request, and after the last one of a finite workload, would
-  // make each server look less busy.
-  void line(const HistoryLine&) override {
+  // make each server look less busy. The warm-up does not count either.
+  void line(const HistoryLine& line) override {
+    if (line.at() < run_.scenario.measured_from()) return;
     if (since_.usage.empty()) {
       since_ = mark_usage(run_.scenario, run_.world);
       if (Which == Resource::workers) workers_.emplace(run_.scenario.server_count(), run_.world);
@@ -45,12 +46,10 @@ class Utilisation final : public ListeningMetric {
   bool is_workload_idle() const {
     return run_.scenario.workload->is_finite() && run_.observer.history().open_count() == 0;
   }
-  // If the servers only declare a capacity, their requests tell how much of it they have used.
   BusiestNode busiest_until_now() const {
-    if (BusiestNode measured = workers_ ? workers_->busiest(run_.world) : BusiestNode{};
-        measured.node)
-      return measured;
-    return busiest_since(since_, run_.scenario, run_.world)[static_cast<std::size_t>(Which)];
+    std::vector<BusyResources> servers = busy_since(since_, run_.scenario, run_.world);
+    if (workers_) workers_->replace_estimates(servers, run_.world);
+    return busiest_of(servers)[static_cast<std::size_t>(Which)];
   }
 
   UsageMark since_;
