@@ -9,6 +9,12 @@
 namespace ballast {
 namespace {
 
+void note_shared(CellPlan& side, const std::string& path, const std::string& value) {
+  side.note_setting(path, value);
+  side.scenario.notes.push_back(
+      setting_note("default_shared", path, formatted("is {} here too, as on another side", value)));
+}
+
 // Calls `take` for each side that leaves the key open and lacks the `special` default, if another
 // such side has it. `take` returns the new value as --set takes it.
 void share(std::span<CellPlan> sides, const std::string& path, bool OpenKeys::* key,
@@ -20,10 +26,19 @@ void share(std::span<CellPlan> sides, const std::string& path, bool OpenKeys::* 
   for (CellPlan& side : sides) {
     Scenario& scenario = side.scenario;
     if (!(scenario.open_keys.*key) || has_it(side)) continue;
-    const std::string value = take(scenario);
-    side.note_setting(path, value);
-    scenario.notes.push_back(setting_note(
-        "default_shared", path, formatted("is {} here too, as by default on another side", value)));
+    note_shared(side, path, take(scenario));
+  }
+}
+
+// A short run looks better than a long one. A duration that the user has given comes first.
+void share_duration(std::span<CellPlan> sides) {
+  std::pair<bool, Duration> longest;
+  for (const CellPlan& side : sides)
+    longest = std::max(longest, {!side.scenario.open_keys.duration, side.scenario.duration});
+  for (CellPlan& side : sides) {
+    Scenario& scenario = side.scenario;
+    if (scenario.open_keys.duration && scenario.duration != longest.second)
+      note_shared(side, "duration", to_text(scenario.duration = longest.second));
   }
 }
 
@@ -75,14 +90,7 @@ void share_defaults(std::span<CellPlan> sides) {
         s.workload->retry_after.reset();
         return "null";
       });
-  Duration longest;
-  for (const CellPlan& side : sides) {
-    if (side.scenario.open_keys.duration) longest = std::max(longest, side.scenario.duration);
-  }
-  share(
-      sides, "duration", &OpenKeys::duration,
-      [&](const Scenario& s) { return s.duration == longest; },
-      [&](Scenario& s) { return to_text(s.duration = longest); });
+  share_duration(sides);
   for (CellPlan& side : sides) side.describe();
 }
 

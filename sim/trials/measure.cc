@@ -25,12 +25,22 @@ class Sides {
 
   RunRow run(std::size_t side, RunPlace place) {
     RunQuestion question{metrics_, /*digests_jobs=*/cells_.size() > 1};
-    if (cells_.size() > 1 && waits_for_service(cells_[side]))
-      question.workload_start = latest_start(place.seed);
+    if (cells_.size() > 1 && waits_for_service(cells_[side])) {
+      if (const Duration start = latest_start(place.seed); !has_incident_before(Time{} + start))
+        question.workload_start = start;
+    }
     return judge_seed(cells_[side], question, place).row;
   }
 
  private:
+  // Clients that wait for a slow rival would miss such a fault, or a part of it.
+  bool has_incident_before(Time start) const {
+    const auto is_missed = [&](const Fault& fault) { return !fault.every && fault.at < start; };
+    return std::ranges::any_of(cells_, [&](const CellPlan& each) {
+      return std::ranges::any_of(each.scenario.faults, is_missed);
+    });
+  }
+
   Duration latest_start(std::uint64_t seed) {
     const std::scoped_lock lock(mutex_);
     if (starts_.contains(seed)) return starts_.at(seed);

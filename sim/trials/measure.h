@@ -34,7 +34,8 @@ struct MeasuredCell {
 };
 
 // Orders the sides of a comparison. They get the same requests, so clients that wait for the
-// service wait for the slowest side. The orders own copies of the arguments.
+// service wait for the slowest side, unless they would miss a fault. The orders own copies of the
+// arguments.
 std::vector<CellOrder> orders_of(std::span<const CellPlan> sides, std::span<const Metric> metrics,
                                  const SeedList& seeds);
 
