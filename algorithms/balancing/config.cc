@@ -383,6 +383,7 @@ void BalancerConfig::notes(const Peers& peers, Notes notes) const {
 
 Traits EndpointConfig::traits() const {
   Traits traits{.independent_nodes = true, .answers_http = true};
+  traits.schedules_incident = drain && (drain->from > Duration{} || drain->lasts < Duration::max());
   if (!shared_resource) traits.queueing_option = "concurrency";
   for (const CallOptions& call : calls) {
     traits.inactivity_timeout = std::max(traits.inactivity_timeout, call.timeout);

@@ -85,8 +85,8 @@ std::uint64_t balancing::EndpointConfig::rarity_of_long_jobs() const {
 
 StartUp balancing::EndpointConfig::start_up() const {
   if (begins_settled) return {};
-  return {cache ? cache->keys : 0, std::max(warm_up ? warm_up->lasts : Duration{},
-                                            cache ? cache->ttl.value_or(Duration{}) : Duration{})};
+  const Duration ttl = cache ? cache->ttl.value_or(Duration{}) : Duration{};
+  return {cache ? cache->keys : 0, std::max(warm_up ? warm_up->lasts : Duration{}, ttl), ttl};
 }
 
 Duration balancing::WarmUpOptions::slowed(Duration service, Duration age) const {

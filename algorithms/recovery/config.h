@@ -93,8 +93,11 @@ struct StoreConfig : AlgorithmConfig {
   std::vector<NodeId> agents;  // the machines that run one
 
   Traits traits() const override {
-    return {.inactivity_timeout =
-                rolling_restarts.empty() ? second : std::max(second, restart_time)};
+    const auto has_updates = [](const Service& each) { return !each.updates.empty(); };
+    return {
+        .inactivity_timeout = rolling_restarts.empty() ? second : std::max(second, restart_time),
+        .schedules_incident =
+            !rolling_restarts.empty() || std::ranges::any_of(services, has_updates)};
   }
   std::unique_ptr<Process> sidecar(NodeId server) const override;
   std::string group_problem(const Peers& peers) const override;

@@ -171,6 +171,7 @@ struct Callee {
 struct StartUp {
   std::uint64_t keys = 0;  // The node remembers up to so many.
   Duration time = {};
+  Duration period = {};  // What the node has loaded at its start expires again at this interval.
 };
 
 // The mean CPU time that a node of a group needs.

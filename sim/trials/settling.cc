@@ -45,7 +45,6 @@ bool has_steady_state(const CellPlan& cell) {
     return false;
   const Workload& workload = *s.workload;
   return !workload.is_finite() && !workload.measure_from &&
-         !std::holds_alternative<RateCurve>(workload.arrivals) &&
          !workload.has_final_reads_within_duration() && workload.earliest_start() < s.duration &&
          !asks_only_about_usual_duration(s);
 }
@@ -70,6 +69,17 @@ struct Pilot {
   Steadiness::Level level() const { return totals.metrics.steadiness.level(); }
   bool has_settled() const { return !is_cut_short && level() >= Steadiness::Level::settled; }
 
+  // In a run with few requests, a high percentile is only the maximum.
+  bool lacks_tail() const {
+    constexpr std::uint64_t least_requests_above = 10;
+    return std::ranges::any_of(cell.scenario.asked_metrics, [&](const Metric& each) {
+      const std::optional<Ratio> share = percentile_of(each.figure());
+      if (!share) return false;
+      const std::uint64_t count = totals.metrics.requests.count() / pilot_runs;
+      return count - share->of(count) < least_requests_above;
+    });
+  }
+
   bool should_grow(std::uint64_t max_events) const {
     const std::uint64_t least_factor =
         std::max<std::uint64_t>(level() == Steadiness::Level::drifting ? 8 : 2,
@@ -77,8 +87,10 @@ struct Pilot {
                                              totals.metrics.requests.count() / pilot_runs));
     const bool is_sure = events() > cheap_run_events ||
                          totals.metrics.steadiness.independent_of(sure_requests) == sure_requests;
-    return (level() < Steadiness::Level::well_settled || !is_sure) && !is_cut_short &&
-           totals.ok_operations > 0 && events() <= max_events / least_factor &&
+    // A request may take longer than the whole run so far.
+    const bool may_succeed = totals.ok_operations > 0 || length < cell.scenario.workload->timeout;
+    return (level() < Steadiness::Level::well_settled || !is_sure || lacks_tail()) &&
+           !is_cut_short && may_succeed && events() <= max_events / least_factor &&
            totals.open_operations <= max_backlog * pilot_runs && length < max_steady_length;
   }
 };

@@ -11,13 +11,11 @@ namespace {
 Duration median_of(const Distribution& times) { return times.at(std::uint64_t{1} << 63); }
 bool is_constant(const Distribution& times) { return times.min() == times.max(); }
 
-std::optional<Duration> cycle_of(const Scenario& scenario, const Bursts* bursts) {
+using Gaps = std::vector<std::pair<Duration, bool>>;  // Each says whether it is constant.
+
+// `gaps` are those of all else that recurs.
+std::optional<Duration> cycle_with_faults(const Scenario& scenario, Gaps gaps) {
   if (!scenario.open_keys.duration || scenario.until || !scenario.workload) return std::nullopt;
-  std::vector<std::pair<Duration, bool>> gaps;  // Each says whether it is constant.
-  if (bursts != nullptr) {
-    gaps.emplace_back(median_of(bursts->on) + median_of(bursts->off),
-                      is_constant(bursts->on) && is_constant(bursts->off));
-  }
   for (const Fault& fault : scenario.faults) {
     const bool ends = fault.lasts || fault.random_duration || fault.until ||
                       own_duration(fault.action) || !has_duration(fault.action);
@@ -41,12 +39,21 @@ std::optional<Duration> cycle_of(const Scenario& scenario, const Bursts* bursts)
   return has_period ? in_whole_cycles(longest, period) : longest * 4;
 }
 
+std::vector<const AlgorithmConfig*> all_options_of(const Scenario& s) {
+  std::vector<const AlgorithmConfig*> all;
+  for (const NodeGroup& group : s.groups) {
+    all.push_back(&group.algorithm->options(group.config));
+    for (const NodeVariant& each : group.variants)
+      all.push_back(&group.algorithm->options(each.config));
+  }
+  return all;
+}
+
 std::uint64_t rarity_of_long_jobs(const Scenario& s) {
   std::uint64_t rarest = 1;
+  for (const AlgorithmConfig* each : all_options_of(s))
+    rarest = std::max(rarest, each->rarity_of_long_jobs());
   for (const NodeGroup& group : s.groups) {
-    rarest = std::max(rarest, group.algorithm->options(group.config).rarity_of_long_jobs());
-    for (const NodeVariant& each : group.variants)
-      rarest = std::max(rarest, group.algorithm->options(each.config).rarity_of_long_jobs());
     const CpuSpec& cpu = s.cpu_of(group);
     for (const Distribution* cost :
          {&cpu.receive, &cpu.send, &cpu.apply, &cpu.request, &s.disk_of(group).flush})
@@ -84,12 +91,24 @@ std::uint64_t shortfall_of_cycles(const Scenario& scenario, Duration window) {
 }  // namespace
 
 std::optional<Duration> cycle_of_faults(const Scenario& scenario) {
-  return cycle_of(scenario, /*bursts=*/nullptr);
+  return cycle_with_faults(scenario, {});
 }
 
 std::optional<Duration> cycle_of(const Scenario& scenario) {
-  return cycle_of(scenario,
-                  scenario.workload ? std::get_if<Bursts>(&scenario.workload->arrivals) : nullptr);
+  if (!scenario.workload) return std::nullopt;
+  Gaps gaps;
+  if (const auto* bursts = std::get_if<Bursts>(&scenario.workload->arrivals)) {
+    gaps.emplace_back(median_of(bursts->on) + median_of(bursts->off),
+                      is_constant(bursts->on) && is_constant(bursts->off));
+  } else if (const auto* curve = std::get_if<RateCurve>(&scenario.workload->arrivals)) {
+    if (!curve->repeat) return std::nullopt;
+    gaps.emplace_back(curve->points.back().at, true);
+  }
+  for (const AlgorithmConfig* each : all_options_of(scenario)) {
+    if (each->traits().schedules_incident) return std::nullopt;
+    gaps.emplace_back(std::min(each->start_up().period, max_steady_length), true);
+  }
+  return cycle_with_faults(scenario, std::move(gaps));
 }
 
 Duration in_whole_cycles(Duration time, Duration cycle) {

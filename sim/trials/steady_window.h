@@ -15,7 +15,8 @@ inline constexpr Duration max_steady_length = 3600_s * 24 * 30;
 // Returns the time after which the faults repeat themselves, or 0 if they never change. Returns
 // nothing if the user has set the duration, or if some fault is an incident.
 std::optional<Duration> cycle_of_faults(const Scenario& scenario);
-// The same for the faults and the bursts of the load together.
+// The same for the faults, the load and the expiry of caches together. The load and the options may
+// have incidents too.
 std::optional<Duration> cycle_of(const Scenario& scenario);
 // Rounds up. A cycle of 0 changes nothing.
 Duration in_whole_cycles(Duration time, Duration cycle);
