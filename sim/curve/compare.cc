@@ -145,7 +145,8 @@ const MetricComparison& PairedComparison::of(std::string_view metric) const {
 }
 
 // Failures come in bursts, so only whole runs are independent. But a few seeds cannot show a
-// difference that varies much, so one of over 1 % of all requests counts too.
+// difference that varies much, so one of over 1 % of all requests counts too, unless the lower
+// share may still rise.
 bool PairedComparison::fails_more(std::size_t a, std::size_t b) const {
   const Requests& of_a = variants[a].metrics.requests;
   const Requests& of_b = variants[b].metrics.requests;
@@ -153,6 +154,7 @@ bool PairedComparison::fails_more(std::size_t a, std::size_t b) const {
   constexpr WideSigned one_percent = scale_of(MetricUnit::share) / 100 << fine_bits;
   return failed.is_better(b, a) ||
          (failed.values[a].value - failed.values[b].value > one_percent &&
+          !failed.values[b].is_one_sided() &&
           failure_rates_differ(of_a.failed, of_a.count(), of_b.failed, of_b.count()));
 }
 

@@ -63,10 +63,11 @@ void rank_gains(std::vector<CapacityGain>& gains, Ratio precision) {
 }
 
 // The runs of an upgrade are as long as the original has needed, because shorter ones would flatter
-// it. For closed loops, this measures the heaviest one.
+// it. Of closed loops this measures the largest, because fewer clients may not fill the upgrade.
 CapacityGain try_upgrade(const Upgrade& upgrade, const LoadCells& cells, const CurveLine& before) {
   LoadCells upgraded = cells.for_experiment(upgrade.scenario, before.requests_at_capacity);
-  const OfferedLoad heaviest = before.heaviest()->load;
+  const OfferedLoad heaviest =
+      std::ranges::find_last_if_not(before.points, &CurvePoint::is_overloaded).front().load;
   return gain_of(upgrade, before,
                  heaviest.clients > 0 ? measure_given_loads(std::move(upgraded), {heaviest})
                                       : search_upgrade(std::move(upgraded), before));

@@ -171,6 +171,7 @@ CurvePoint point_of(OfferedLoad load, const MeasuredCell& cell, std::span<const 
   for (std::size_t k = 0; k < metrics.size(); ++k)
     point.estimates[metrics[k].name] = totals.estimate(metrics, k);
   point.busiest_by_group = mean_usage(complete);
+  point.failures = cell.totals.failures;
   point.keeps_up = judge_load(point, complete, cost_of_faults);
   if (!objectives.empty()) point.meets_objective = point.keeps_up;
   for (const Requirement& each : objectives) {

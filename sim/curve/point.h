@@ -22,6 +22,7 @@ struct CurvePoint : RequestCounts {
   // Each entry holds the mean share of all runs, and the node of the first run.
   std::vector<std::vector<BusiestNode>> busiest_by_group;
   std::string seeds;  // These are the seeds of its runs.
+  std::vector<FailureCount> failures;
 
   // A point without a complete run is clearly false in both.
   Certainty keeps_up = Certainty::clearly_false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "sim/base/parse.h"
 #include "sim/base/text.h"
@@ -42,10 +43,17 @@ void double_option(Value& value, std::string_view path) {
   }
 }
 
-void double_timeout(Value* options) {
-  Value* const timeout = options != nullptr ? options->find("timeout") : nullptr;
-  if (const auto time = timeout != nullptr ? parse_duration(timeout->text).value : std::nullopt)
-    timeout->text = to_text(*time * 2);
+// `path` is the setting of a failure. An element of a list has its index for a name.
+void double_timeout(Value& value, std::string_view path) {
+  if (path.empty()) {
+    if (const auto time = parse_duration(value.text).value) value.text = to_text(*time * 2);
+    return;
+  }
+  const std::string_view name = take_until(path, '.');
+  for (std::size_t i = 0; i < value.children.size(); ++i) {
+    if (name == (value.is(Value::Kind::array) ? std::to_string(i) : value.children[i].key))
+      double_timeout(value.children[i], path);
+  }
 }
 
 // The parts of a type are the elements of a list, or the forms that a value may have.
@@ -91,8 +99,8 @@ class UpgradeList {
         double_option(group, "variants.config." + path);
       });
     }
-    if (may_end_at_timeout())
-      add("timeout", groups, [](Value& group) { double_timeout(group.find("config")); });
+    for (const std::string& option : expired_timeouts(groups, "config."))
+      add(option, groups, [&](Value& group) { double_timeout(group, "config." + option); });
     // A job model has costs of its own, so more servers stand for faster ones. Faults name nodes by
     // their numbers, which would move.
     if (!like.traits().job_model.empty() && scenario_.faults.empty())
@@ -100,17 +108,30 @@ class UpgradeList {
   }
 
   void add_timeout_of_clients() {
-    if (!may_end_at_timeout()) return;
-    Value tree = tree_;
-    double_timeout(tree.find("workload"));
-    keep("timeout", {"client"}, tree);
+    for (const std::string& option : expired_timeouts({"client"}, "workload.")) {
+      Value tree = tree_;
+      double_timeout(tree, "workload." + option);
+      keep(option, {"client"}, tree);
+    }
   }
 
   std::vector<Upgrade> upgrades;
 
  private:
-  // Requests fail at the limit, although no resource is full.
-  bool may_end_at_timeout() const { return limit_.failed > 0 && !limit_.has_full_resource(); }
+  // Returns the options at which these groups give up requests, if no resource is full at the
+  // limit. In the path of a setting, the option follows the `parent`.
+  std::set<std::string> expired_timeouts(const std::vector<std::string>& groups,
+                                         std::string_view parent) const {
+    if (limit_.failed == 0 || limit_.has_full_resource()) return {};
+    std::set<std::string> options{"timeout"};  // A store does not name it in its errors.
+    for (const auto& [label, count] : limit_.failures) {
+      const std::size_t at = label.setting.rfind(parent);
+      if (label.reason == FailureReason::timeout && std::ranges::contains(groups, label.place) &&
+          at != std::string::npos)
+        options.insert(label.setting.substr(at + parent.size()));
+    }
+    return options;
+  }
 
   bool is_idle(std::size_t g, Resource resource) const {
     const NodeGroup& group = scenario_.groups[g];

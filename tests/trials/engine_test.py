@@ -333,3 +333,74 @@ def test_a_fit_whose_latencies_have_all_failed_is_poor(folder):
     save(folder, network={"latency": "1ms", "loss": "50%"}, workload={})
     (folder / "m.csv").write_text("load,p99\n10/s,5ms\n")
     require_note(answer("fit s.json m.csv --free latency --requests 200", (0, 2)), "poor_fit")
+
+
+@pytest.mark.needs("raft")
+def test_a_slow_rival_does_not_keep_the_clients_from_meeting_a_fault(folder):
+    save(folder, {"nodes": {"db": {"count": 3, "algorithm": "raft"}},
+                  "workload": {"arrivals": {"poisson": "50/s"}},
+                  "faults": [{"at": "2s", "for": "1s", "crash": [1, 2]}]})
+    quick, _ = answer("compare s.json --seeds 1..2 --metrics p99 "
+                      """--vary 'election_timeout=["150ms","300ms"],["4s","5s"]'""")["values"]
+    assert quick["p99_ns"]["value"] > 500e6
+
+
+def test_a_side_without_a_duration_takes_that_of_the_other(folder):
+    save(folder, name="a.json")
+    save(folder, name="b.json", duration="30s")
+    first, second = answer("compare a.json b.json --seeds 1..2 --metrics mean")["values"]
+    assert first["mean_ns"] == second["mean_ns"]
+
+
+def sweep_of(folder, config, workload, options, code=0, **nodes):
+    save(folder, nodes={"web": {"algorithm": "endpoint", "config": config}, **nodes},
+         workload={"timeout": "1h"} | workload)
+    return answer(f"sweep s.json --profile none --seeds 1..6 {options}", code)
+
+
+def test_runs_grow_beyond_a_request_that_outlasts_the_usual_duration(folder):
+    sweep_of(folder, {"service": "30s", "concurrency": 200}, {"arrivals": {"poisson": "3/s"}},
+             "--require throughput>=2.5")
+
+
+def test_runs_grow_to_whole_cycles_of_a_rate_that_repeats(folder):
+    points = [{"at": at, "rate": rate} for at, rate in [("0s", "10/s"), ("60s", "90/s"),
+                                                        ("120s", "10/s")]]
+    sweep_of(folder, {}, {"arrivals": {"curve": {"repeat": True, "points": points}}},
+             "--require p99<150ms", code=3)
+
+
+def test_runs_grow_until_they_show_the_percentile_of_a_bound(folder):
+    # The truth is ln(1000) times 10 ms.
+    sweep_of(folder, {"concurrency": 100}, {"arrivals": {"poisson": "10/s"}},
+             "--require p999>60ms")
+
+
+def test_runs_do_not_grow_into_a_drain(folder):
+    told = sweep_of(folder, {"drain": {"from": "30s"}}, {"arrivals": {"poisson": "90/s"}},
+                    f"--vary {RATE}=90/s --metrics mean")
+    assert told["values"][0]["span"] == "0s..10s"
+
+
+def test_the_window_has_whole_cycles_of_a_caches_expiry(folder):
+    web = {"service": "1ms", "concurrency": 500, "cache": {"keys": 10, "ttl": "33s"},
+           "calls": [{"to": "db"}]}
+    told = sweep_of(folder, web, {"arrivals": {"poisson": "50/s"}, "keys": 10},
+                    f"--vary {RATE}=50/s --metrics db.offered_load",
+                    db={"algorithm": "endpoint", "config": {"service": "1ms"}})
+    assert told["values"][0]["db.offered_load"]["value"] == pytest.approx(10 / 33.2, rel=0.03)
+
+
+def gains_of(line):
+    curve, = answer(f"curve s.json --no-plot {line}")["lines"]
+    return {each["doubled"]: each["percent"] for each in curve["gains"]}
+
+
+def test_the_gains_of_closed_loops_are_those_of_the_largest(folder):
+    save(folder)
+    assert gains_of("--clients 1,10")["concurrency"] == pytest.approx(100, abs=20)
+
+
+def test_the_timeout_at_which_requests_fail_is_tried_as_the_bottleneck(folder):
+    save(folder, nodes={"web": {"algorithm": "endpoint", "config": {"max_wait": "30ms"}}})
+    assert gains_of("--requests 2000")["max_wait"] > 50

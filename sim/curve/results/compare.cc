@@ -270,7 +270,7 @@ class ComparisonReport {
         joined({lead, about("That beats {}.", beaten),
                 about("Its lead over {} is not significant.", level),
                 level.empty() ? "" : lack_of_seeds(compared),
-                about("But it fails significantly more than {}.", safer),
+                about("But it fails clearly more than {}.", safer),
                 trade_offs(compared, safer.empty()), about("A violation rules out {}.", violated),
                 about("The runs of {} have no such value.", unknown)},
                " "),

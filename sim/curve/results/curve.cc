@@ -469,7 +469,8 @@ std::vector<Note> notes_on(const CurveLine& line, const CurveOptions& options) {
   if (of_objective && !bounds_max) vague.emplace_back("the load within the objective");
   for (const CurvePoint& point : line.points) {
     if (!point.is_overloaded() && std::ranges::count(latencies, point.load) > 0)
-      loads.push_back(to_text(point.load));
+      loads.push_back(point.load.clients > 0 ? to_text(point.load)
+                                             : rate_text(line.successes_at(point.load)));
   }
   if (!loads.empty()) vague.push_back("the latencies at " + first_few(loads, 3));
   if (line.misses_faults) {
