@@ -16,32 +16,23 @@ constexpr std::array<std::string_view, 4> types{"invoke", "ok", "fail", "info"};
 
 std::string quoted(std::string_view word) { return in_quotes(word); }
 
-std::optional<Stamp> stamp_of(const Datum& datum) {
-  const std::string text =
-      datum.kind == Datum::Kind::integer ? std::to_string(datum.integer) : datum.text;
-  return parse_time_stamp(text, "ns").transform([&](const TimeStamp& whole) {
-    return Stamp{whole.time, parse_measured(text, "s")};
-  });
+std::string text_of(const Datum& datum) {
+  return datum.kind == Datum::Kind::integer ? std::to_string(datum.integer) : datum.text;
 }
 
-void fill_stamp(ParsedLine& line, const Datum& map) {
-  for (std::size_t i = 0; i + 1 < map.items.size(); i += 2) {
-    if (!is_name_of_stamp(map.items[i].text)) continue;
-    if (const std::optional<Stamp> stamp = stamp_of(map.items[i + 1])) {
-      line.stamp_name = map.items[i].text;
-      line.stamp = *stamp;
-      return;
-    }
-  }
+bool looks_like_stamp(const std::string& member, const std::string& text) {
+  constexpr std::string_view short_names[] = {"ts", "t", "at", "end", "clock"};
+  const std::string name = lower(member);
+  return parse_date(text) || (name.contains("time") && !name.contains("timeout")) ||
+         std::ranges::contains(short_names, name.substr(0, name.find_first_of("_-")));
+}
+
+Stamp stamp_of(const std::string& text) {
+  const std::optional<TimeStamp> whole = parse_time_stamp(text, "ns");
+  return whole ? Stamp{whole->time, parse_measured(text, "s"), {}} : Stamp{{}, {}, text};
 }
 
 }  // namespace
-
-bool is_name_of_stamp(std::string_view member) {
-  constexpr std::string_view names[] = {"time", "timestamp", "@timestamp", "ts", "t",
-                                        "at",   "date",      "datetime",   "end"};
-  return std::ranges::contains(names, lower(member.substr(0, member.find_first_of("_-"))));
-}
 
 void ParsedLine::clear() {
   std::vector<Word> kept = std::move(value.list);
@@ -156,6 +147,18 @@ void OperationReader::fill(ParsedLine& line, const Datum& map) {
   }
 }
 
+void OperationReader::fill_stamp(ParsedLine& line, const Datum& map) const {
+  constexpr std::string_view data[] = {"value", "key", "process", "client", "session", "sum"};
+  for (std::size_t i = 0; i + 1 < map.items.size() && !line.stamp; i += 2) {
+    const std::string& name = map.items[i].text;
+    if (!may_be_stamp(name) || std::ranges::contains(data, name)) continue;
+    const std::string text = text_of(map.items[i + 1]);
+    if (text.empty() || !(stamp_name_ || looks_like_stamp(name, text))) continue;
+    line.stamp_name = name;
+    line.stamp = stamp_of(text);
+  }
+}
+
 void OperationReader::note_time(const ParsedLine& line) {
   if (line.has_time) {
     if (timed_ == 0) first_time_ = last_time_ = line.time;
@@ -165,14 +168,15 @@ void OperationReader::note_time(const ParsedLine& line) {
   } else {
     lines_.push_back(line.number);
   }
+  if (line.by_nemesis) return;
+  if (!stamp_name_) stamp_name_ = line.stamp_name;
   // The order of the lines stands for the time, which is wrong if their own stamps have another.
-  if (line.stamp_name.empty() || line.by_nemesis) return;
-  if (std::exchange(last_stamp_, line.stamp) > line.stamp &&
-      std::exchange(are_stamps_in_order_, false)) {
-    complain(ErrorCode::inconsistent_history, line,
-             "the lines are not in the order of their " + quoted(line.stamp_name) +
-                 "; give it as \"time\", in whole nanoseconds, or sort the lines by it");
-  }
+  if (!line.stamp || std::exchange(last_stamp_, line.stamp) <= line.stamp) return;
+  complain(ErrorCode::inconsistent_history, line,
+           "the lines are not in the order of their " + quoted(line.stamp_name) +
+               "; if that is the time of each line, give it as \"time\" in whole nanoseconds, and "
+               "otherwise leave it out");
+  stamp_name_ = "";  // One error is enough.
 }
 
 void OperationReader::add(const ParsedLine& line) {

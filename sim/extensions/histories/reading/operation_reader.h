@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
+#include <tuple>
 #include <vector>
 
 #include "sim/extensions/histories/reading/datum.h"
@@ -33,10 +33,9 @@ struct ParsedMicro {
   Word value = nil;
 };
 
-// Whether a member such as "timestamp" or "time_ms" may say when its line was written.
-bool is_name_of_stamp(std::string_view member);
-// Orders dates, and numbers of an unknown unit. The second member tells their fractions apart.
-using Stamp = std::pair<Duration, std::optional<Duration>>;
+// Orders dates, and numbers of an unknown unit. The second member tells their fractions apart, and
+// the third has any other text, such as a time of day.
+using Stamp = std::tuple<Duration, std::optional<Duration>, std::string>;
 
 struct ParsedLine {
   std::uint32_t number = 0;
@@ -56,7 +55,7 @@ struct ParsedLine {
   std::int64_t time = 0;
   // A line without a time may have a stamp under another name.
   std::string_view stamp_name;
-  Stamp stamp;
+  std::optional<Stamp> stamp;
   Word key = nil;
   Word client = nil;
   Word session = nil;  // of the client
@@ -87,6 +86,10 @@ class OperationReader {
   void add(const ParsedLine& line);
   // Fills `line` from a parsed map.
   void fill(ParsedLine& line, const Datum& map);
+  // Without times, the first operation shows under which name the lines have a stamp, if any.
+  bool may_be_stamp(std::string_view member) const {
+    return !stamp_name_ || member == *stamp_name_;
+  }
   Word word(const Datum& datum) { return word_of(datum, values()); }
   void complain(ErrorCode code, const ParsedLine& line, std::string sentence,
                 std::string_view meant = {});
@@ -155,6 +158,7 @@ class OperationReader {
   static constexpr Time long_ago{std::numeric_limits<std::int64_t>::min()};
 
   void fill_micros(ParsedLine& line, const Datum& value);
+  void fill_stamp(ParsedLine& line, const Datum& map) const;
   void note_time(const ParsedLine& line);
   void add_nameless(const ParsedLine& line);
   Word find_invocation(const ParsedLine& line);
@@ -176,8 +180,8 @@ class OperationReader {
   std::vector<std::uint32_t> lines_;  // of the events without times, in their order
   std::int64_t first_time_ = 0;
   std::int64_t last_time_ = 0;
+  std::optional<std::string> stamp_name_;
   std::optional<Stamp> last_stamp_;
-  bool are_stamps_in_order_ = true;
 };
 
 // The limit on the nesting of values.

@@ -14,11 +14,12 @@ namespace {
 
 class FlatLine {
  public:
-  FlatLine(std::string_view text, Values& values, bool transactional)
+  FlatLine(std::string_view text, OperationReader& reader)
       : at_(text.data()),
         end_(text.data() + text.size()),
-        values_(values),
-        transactional_(transactional) {}
+        reader_(reader),
+        values_(reader.values()),
+        transactional_(reader.transactional()) {}
 
   // Returns false if the line needs the full parser. `line` is then partly filled.
   bool read(ParsedLine& line) {
@@ -163,7 +164,7 @@ class FlatLine {
       return line.has_sum = word(line.sum) && line.sum > -Values::max_integer &&
                             line.sum < Values::max_integer;
     }
-    if (!line.has_time && is_name_of_stamp(key)) return false;
+    if (!line.has_time && reader_.may_be_stamp(key)) return false;
     line.is_custom |= key == "other_key";
     std::string_view ignored;
     std::int64_t number = 0;
@@ -172,6 +173,7 @@ class FlatLine {
 
   const char* at_;
   const char* end_;
+  const OperationReader& reader_;
   Values& values_;
   bool transactional_;
   std::vector<Word> elements_;
@@ -252,7 +254,7 @@ void read_operation(std::string_view text, std::uint32_t number, ParsedLine& lin
                     OperationReader& reader) {
   line.clear();
   line.number = number;
-  if (FlatLine(text, reader.values(), reader.transactional()).read(line)) return reader.add(line);
+  if (FlatLine(text, reader).read(line)) return reader.add(line);
   line.clear();
   line.number = number;
   std::string error;
