@@ -207,7 +207,7 @@ class RequestReader {
 
   // A title, or other lines of a log, may come before a table.
   void read_lines(std::string_view needed) {
-    constexpr std::size_t max_lines_before_table = 100;
+    constexpr std::size_t max_lines_before_table = 100'000;
     const NamedColumn* const service = file_.named("service");
     const std::string unit = service == nullptr ? "" : service->unit;
     const std::size_t& good = lines_.good;

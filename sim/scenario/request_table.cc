@@ -50,30 +50,50 @@ class RepeatedWork {
   bool includes(const LoggedRequest& row) {
     if (!message_) return false;
     if (table_.cell(message_->index).starts_with("Number of samples in transaction")) return true;
-    const std::string_view thread = thread_ ? table_.cell(thread_->index) : "";
-    if (thread == parent_thread_ && row.stamp < parent_end_ &&
-        row.uri.starts_with(parent_prefix_) &&
-        row.uri.find_first_not_of("0123456789-", parent_prefix_.size()) == row.uri.npos)
+    Parent& parent = parents_[std::string(thread_ ? table_.cell(thread_->index) : "")];
+    if (row.stamp < parent.end && row.uri.starts_with(parent.prefix) &&
+        row.uri.find_first_not_of("0123456789-", parent.prefix.size()) == row.uri.npos)
       return true;
-    parent_prefix_ = std::string(row.uri) + "-";
-    parent_thread_ = thread;
-    parent_end_ = row.stamp + row.response.value_or(Duration{});
+    parent = {std::string(row.uri) + "-", row.stamp + row.response.value_or(Duration{})};
     return false;
   }
 
  private:
+  struct Parent {
+    std::string prefix;
+    Duration end;
+  };
+
   const Table& table_;
   std::optional<Column> message_, thread_;
-  std::string parent_prefix_, parent_thread_;
-  Duration parent_end_;
+  std::map<std::string, Parent> parents_;  // Each thread has its latest request here.
 };
 
+// Takes a cell such as "Total:", "Grand total" or "/cart Average".
 bool names_summary(std::string_view cell) {
-  constexpr std::string_view names[] = {"total",   "totals", "subtotal", "grand total", "sum",
-                                        "average", "avg",    "mean",     "median"};
+  constexpr std::string_view names[] = {"total", "totals", "subtotal", "sum", "average", "avg",
+                                        "mean",  "median", "min",      "max", "count"};
   if (cell.ends_with(':')) cell.remove_suffix(1);
+  cell.remove_prefix(cell.rfind(' ') + 1);
   return std::ranges::contains(names, lower(cell));
 }
+
+// Finds a row that sums up the others by its label, in any column that has no times.
+class SummaryRows {
+ public:
+  // A key or a server may well be called "sum". So in those columns, which have `names`, a label
+  // counts only with a capital letter or in the last row.
+  void see(const Table& table, std::size_t column, bool has_names) {
+    const std::string_view cell = table.cell(column);
+    if (!names_summary(cell)) return;
+    (has_names && lower(cell) == cell ? in_last_row_ : found_) = table.at(column);
+  }
+  void begin_row() { in_last_row_.reset(); }
+  std::optional<Position> found() const { return found_ ? found_ : in_last_row_; }
+
+ private:
+  std::optional<Position> found_, in_last_row_;
+};
 
 class RequestTable {
  public:
@@ -96,6 +116,7 @@ class RequestTable {
 
   // A title or a line of a log may have a cell such as "server", or in JSON a member "service".
   bool is_table(std::initializer_list<std::string_view> needed) const {
+    if (table_.is_json() && is_named("service") && !service_) return false;
     return at_ || (service_ && (!table_.is_json() || std::ranges::contains(needed, "service")));
   }
 
@@ -128,20 +149,21 @@ class RequestTable {
         file_.skip_column(table_.headings()[i]);
     }
     if (is_at(key_, 0)) table_.allow_hash_in_first_column();
-    const bool has_labels = !result.is_log && !is_at(at_, 0) && !is_at(service_, 0);
-    // A key or a server may well be called "sum", so among those only the last row is suspect.
-    const bool has_names = is_at(key_, 0) || is_at(server_, 0);
-    std::optional<Position> summary;
+    const bool is_spreadsheet = !result.is_log && !table_.is_json();
+    SummaryRows summaries;
     RepeatedWork repeated(table_);
     bool has_whole_seconds = false, has_fractions = false;
     while (table_.next()) {
       // k6 declares a metric in a row of its kind that has no values.
       const bool is_declaration = kind_ && cell(at_).empty() && cell(service_).empty();
       if (cell(kind_) != format_.kind_of_requests || is_declaration) continue;
-      if (has_names) summary.reset();
-      if (has_labels && names_summary(table_.cell(0))) summary = table_.at(0);
+      summaries.begin_row();
+      for (std::size_t i = 0; i < table_.headings().size() && is_spreadsheet; ++i) {
+        if (!is_at(at_, i) && !is_at(service_, i))
+          summaries.see(table_, i, is_at(key_, i) || is_at(server_, i));
+      }
       const std::optional<LoggedRequest> each =
-          result.is_log && cell(at_).empty() ? std::nullopt : std::optional(request());
+          is_other_line(result.is_log) ? std::nullopt : std::optional(request());
       if (!each || (result.is_log && repeated.includes(*each))) {
         ++result.skipped_lines;
         continue;
@@ -150,10 +172,10 @@ class RequestTable {
         (each->response->ns % 1'000'000'000 == 0 ? has_whole_seconds : has_fractions) = true;
       sink(*each, result.is_log);
     }
-    if (summary) {
+    if (const std::optional<Position> summary = summaries.found()) {
       file_.problems().add(ErrorCode::wrong_value, *summary,
                            "the row seems to sum up others; delete it, or if it is a request, "
-                           "move the first column elsewhere");
+                           "change this cell");
     }
     // Caddy's duration_format may choose a smaller unit, and the log does not say so.
     if (format_.unit == "s" && file_.named("service") == nullptr && has_whole_seconds &&
@@ -177,6 +199,12 @@ class RequestTable {
   }
   std::string_view cell(const std::optional<Column>& column) const {
     return column ? table_.cell(column->index) : std::string_view();
+  }
+
+  // A program's log in JSON has other lines too, which lack the duration that the user has named.
+  bool is_other_line(bool is_log) const {
+    return is_log ? cell(at_).empty()
+                  : table_.is_json() && is_named("service") && cell(service_).empty();
   }
 
   LoggedRequest request() {

@@ -5,7 +5,9 @@
 #include <ranges>
 #include <set>
 
+#include "sim/base/csv.h"
 #include "sim/base/embedded.h"
+#include "sim/base/escape.h"
 #include "sim/base/measured.h"
 #include "sim/base/text.h"
 #include "sim/scenario/table.h"
@@ -15,10 +17,13 @@ namespace {
 
 constexpr Duration longest_delay{std::int64_t{86'400} * 1'000'000'000};
 
-constexpr std::string_view headings_of_senders[] = {"from",   "source",      "src",
-                                                    "origin", "from_region", "source_region"};
+constexpr std::string_view headings_of_senders[] = {
+    "from",          "source",     "src",       "origin",      "from_region",
+    "source_region", "src_region", "from_zone", "source_zone", "src_zone"};
 constexpr std::string_view headings_of_receivers[] = {
-    "to", "destination", "dst", "dest", "target", "to_region", "destination_region"};
+    "to",        "destination",        "dst",        "dest",    "target",
+    "to_region", "destination_region", "dst_region", "to_zone", "destination_zone",
+    "dst_zone"};
 // Bare numbers under the first of these are milliseconds, as ping prints them.
 constexpr std::string_view headings_of_pings[] = {"rtt", "rtt_avg", "avg_rtt", "avg"};
 constexpr std::string_view headings_of_other_times[] = {"round_trip", "rtt_median", "median", "p50",
@@ -64,6 +69,19 @@ std::string_view unit_below(std::string_view titles) {
   return mentions_other_unit(titles) ? "" : "ms";
 }
 
+// Finds a heading such as "unit", "time_unit", or "rtt_unit" beside "rtt_avg".
+std::optional<std::size_t> column_of_units(const Table& table, const Column& time) {
+  const std::string of_time = plain_heading(table.headings()[time.index]);
+  for (std::size_t i = 0; i < table.headings().size(); ++i) {
+    std::string heading = plain_heading(table.headings()[i]);
+    if (heading.ends_with('s')) heading.pop_back();
+    if (!heading.ends_with("unit")) continue;
+    const std::string subject = plain_heading(heading.substr(0, heading.rfind("unit")));
+    if (of_time.contains(subject) || subject == "time" || subject == "rtt") return i;
+  }
+  return std::nullopt;
+}
+
 RoundTrips read_pings(RecordingLines& file, Table& table, const Column& from, const Column& to,
                       std::string_view titles) {
   std::optional<Column> time = table.column_for("rtt", headings_of_pings);
@@ -84,9 +102,15 @@ RoundTrips read_pings(RecordingLines& file, Table& table, const Column& from, co
     if (name.empty()) table.wrong(column.index, "the name of a zone in each row");
     return spellings.try_emplace(lower(name), name).first->second;
   };
-  const std::optional<Column> unit = table.find(std::array<std::string_view, 2>{"unit", "units"});
+  const std::optional<std::size_t> units = column_of_units(table, *time);
+  const std::string_view usual_unit = time->unit;
   while (table.next()) {
-    if (unit) time->unit = unit_named(lower(table.cell(unit->index)));
+    if (units) {
+      const std::string_view unit = table.cell(*units);
+      // Beside other units, an empty cell is milliseconds only if the user says so.
+      time->unit =
+          unit.empty() && file.named("rtt") != nullptr ? usual_unit : unit_named(lower(unit));
+    }
     const bool is_within_place = lower(table.cell(from.index)) == lower(table.cell(to.index));
     if (const std::optional<Duration> ping = round_trip_in(table, *time, is_within_place))
       pings[{name_in(from), name_in(to)}].push_back(*ping);
@@ -162,42 +186,68 @@ RoundTrips read_matrix(RecordingLines& file, Table& table, std::string_view titl
   return matrix;
 }
 
-// Whether the present line has only names after its first cell. A title may have commas too, so
-// only such a line below it shows that it is one.
-bool has_only_names(RecordingLines& file) {
+// Whether the present line is a row of a matrix: it has a time, or the mark of a missing one. A
+// title may have commas too, so the headings are the line above the first such row.
+bool is_row_of_times(RecordingLines& file) {
   const Table table(file);
-  const auto is_name = [](const std::string& cell) {
-    return !is_unmeasured(cell) && !std::string_view("0123456789+-.,#<>").contains(cell.front());
+  const auto is_time = [](const std::string& cell) {
+    const bool is_date =
+        cell.contains(':') || cell.contains('/') || std::ranges::count(cell, '-') > 1;
+    return is_unmeasured(cell) ||
+           (std::string_view("0123456789+-.,#<>").contains(cell.front()) && !is_date);
   };
-  return !table.is_title() && std::ranges::all_of(table.headings() | std::views::drop(1), is_name);
+  return std::ranges::any_of(table.headings() | std::views::drop(1), is_time);
+}
+
+// The first row of half a matrix has no times, but only the name of a zone.
+bool names_heading(RecordingLines& file, const Table& above) {
+  const Table row(file);
+  return row.headings().size() == 1 && above.find(plain_heading(row.headings().front()));
+}
+
+// Moves to the next line that is no empty row of a spreadsheet.
+bool next_row(RecordingLines& file) {
+  while (file.next()) {
+    if (file.line().find_first_not_of(",;\t\" ") != std::string_view::npos) return true;
+  }
+  return false;
 }
 
 // Returns the comments and footers, which may state the unit as a title does. A footer is a row
-// that has only some words in its first cell.
+// that has only its first cell, unless that names a zone of the headings.
 std::string remarks_in(std::string_view text) {
   std::string remarks;
-  for (const auto& each : text | std::views::split('\n')) {
-    const std::string_view line(each);
-    const std::size_t end = line.find_first_of(",;\t");
-    const bool is_footer =
-        line.substr(0, end).contains(' ') && line.find_first_not_of(",;\t\r", end) == line.npos;
-    if (line.starts_with('#') || is_footer) remarks.append(line) += '\n';
+  std::vector<std::string> cells;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view before = text.substr(0, text.size() - rest.size());
+    std::string_view line = take_line(rest);
+    if (line.ends_with('\r')) line.remove_suffix(1);
+    const auto is_footer_with = [&](char separator) {
+      split_cells(line, separator, cells);
+      const bool is_split = cells.size() > 1 || line.find_first_of(",;\t") == line.npos;
+      std::erase(cells, "");
+      return is_split && cells.size() == 1 && mentions_other_unit(cells[0]) &&
+             !before.contains(cells[0]);
+    };
+    if (line.starts_with('#') || std::ranges::any_of(std::string_view(",;\t"), is_footer_with))
+      remarks.append(line) += '\n';
   }
   return remarks;
 }
 
 // `ahead` reads the same text.
 RoundTrips read_either_form(RecordingLines& file, RecordingLines& ahead, std::string titles) {
-  ahead.next();
-  while (file.next()) {
-    const bool has_next_line = ahead.next();
+  next_row(ahead);
+  while (next_row(file)) {
+    const bool has_next_line = next_row(ahead);
     Table table(file);
     if (!table.is_title()) {
       const std::optional<Column> from = table.column_for("from", headings_of_senders);
       const std::optional<Column> to = table.column_for("to", headings_of_receivers);
       if (from && to) return read_pings(file, table, *from, *to, titles);
       if (table.is_json()) return {};
-      if (!has_next_line || !has_only_names(ahead)) return read_matrix(file, table, titles);
+      if (!has_next_line || is_row_of_times(ahead) || names_heading(ahead, table))
+        return read_matrix(file, table, titles);
     }
     titles.append(file.line()) += '\n';
   }
@@ -225,6 +275,12 @@ std::optional<RoundTrips> read_round_trips(std::string_view text, const std::str
   const std::size_t problems_before = problems.count();
   RecordingLines file(name, problems, notes, text);
   file.allow_roles(std::array<std::string_view, 3>{"from", "to", "rtt"});
+  // In another encoding, the sign of microseconds would pass for a letter of a title.
+  if (!text.contains('\0') && utf8(text) != text) {
+    problems.add(ErrorCode::syntax, {file.at().source},
+                 "the file is not in UTF-8; save it as CSV in UTF-8");
+    return std::nullopt;
+  }
   Problems ignored;
   RecordingLines ahead(name, ignored, notes, text);
   RoundTrips matrix = read_either_form(file, ahead, remarks_in(text));

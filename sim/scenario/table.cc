@@ -16,7 +16,7 @@ constexpr std::size_t max_columns = 10'000;
 constexpr std::size_t max_lines_of_row = 100;
 constexpr std::string_view whole_row = "a whole row";
 
-char separator_of(std::string_view line) {
+char most_frequent_separator(std::string_view line) {
   std::vector<std::string> cells;
   return std::ranges::max({',', ';', '\t'}, {}, [&](char separator) {
     split_cells(line, separator, cells);
@@ -24,16 +24,34 @@ char separator_of(std::string_view line) {
   });
 }
 
+// A spreadsheet that separates by tabs or semicolons does not quote the comma of "Service, ms". A
+// tab after another separator only aligns the columns.
+char separator_of_headings(std::string_view line) {
+  std::vector<std::string> cells;
+  for (const char separator : {'\t', ';'}) {
+    split_cells(line, separator, cells);
+    std::erase(cells, "");
+    const auto is_aligned = [](std::string_view cell) {
+      return cell.ends_with(',') || cell.ends_with(';');
+    };
+    if (cells.size() > 1 && std::ranges::none_of(cells, is_aligned)) return separator;
+  }
+  return most_frequent_separator(line);
+}
+
 bool is_blank(const std::vector<std::string>& cells) {
   return std::ranges::all_of(cells, &std::string::empty);
 }
 
-// Syslog and Docker Compose put a prefix before each line, which ends in ": " or "| ".
+// Syslog and Docker Compose put a prefix before each line, which ends in ": " or "| ". That of
+// kubectl ends in a blank, and is neither a comment nor a part of a row of CSV.
 std::optional<Value> object_in(std::string_view line) {
   const std::size_t start = line.find('{');
   const std::string_view prefix = line.substr(0, start);
   const bool is_prefix = prefix.find_first_not_of(" \t") == prefix.npos || prefix.ends_with(": ") ||
-                         prefix.ends_with("| ");
+                         prefix.ends_with("| ") ||
+                         (prefix.ends_with(' ') && !prefix.starts_with('/') &&
+                          prefix.find_first_of("\",;\t") == prefix.npos);
   if (start == line.npos || !is_prefix) return std::nullopt;
   Problems ignored;
   return parse_limited_json(line.substr(start), "", ignored);
@@ -59,7 +77,8 @@ Table::Table(RecordingLines& file, std::string_view headings) : file_(file) {
     add_members(*object, "");
     return;
   }
-  separator_ = separator_of(file.line());
+  separator_ =
+      headings.empty() ? separator_of_headings(file.line()) : most_frequent_separator(file.line());
   headings.empty() ? split_cells(file.line(), separator_, cells_)
                    : split_cells(headings, ',', cells_);
   while (!cells_.empty() && cells_.back().empty()) cells_.pop_back();

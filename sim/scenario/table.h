@@ -24,8 +24,8 @@ std::string plain_heading(std::string_view heading);
 
 class Table {
  public:
-  // Takes the present line for the headings. The most frequent of comma, semicolon and tab in it
-  // separates the cells. A JSON object is also the first row, and {"a": {"b": 1}} has the column
+  // Takes the present line for the headings. Tabs, or else semicolons, or else commas
+  // separate the cells. A JSON object is also the first row, and {"a": {"b": 1}} has the column
   // a_b. Given `headings`, the line is the first row of a CSV file that has none.
   explicit Table(RecordingLines& file, std::string_view headings = {});
 

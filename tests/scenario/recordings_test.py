@@ -174,7 +174,7 @@ class Logs(RecordingCase):
             require_error(self.errors(line(" " + number)), "wrong_value", number, "#service=:ms")
             self.assertEqual(self.play(line(" " + number), requests=f"r.log#service=:{unit}"),
                              [(0, 18.4, "/")])
-        for fields in (" 512 18400", " 0.020 5.000", ' "2.50"', " took: 18ms", " request: 0.200",
+        for fields in (" 512 18400", " 0.020 5.000", ' "2.50"', " spent: 18ms", " request: 0.200",
                        " 0.250 HIT 0.001 0.002"):
             error, = self.errors(line(fields))
             formats = json.loads(re.search(r'"formats": (\[.*\])', error["message"])[1])

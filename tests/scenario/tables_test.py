@@ -157,7 +157,9 @@ def test_a_row_of_totals_is_no_request(folder):
     error, = errors(folder, "row,at,service\n1,1s,20ms\n2,2s,20ms\nTotal,3s,40ms\n")
     assert error["line"] == 4
     for text in ("row,at,service\nSum:,3s,40ms\n1,1s,20ms\n2,2s,20ms\n",
-                 "key,at,service\na,1s,20ms\nb,2s,20ms\nTotal,3s,40ms\n"):
+                 "key,at,service\na,1s,20ms\nb,2s,20ms\ntotal,3s,40ms\n",
+                 "key,at,service\n/a,1s,20ms\n/a Total,1s,20ms\n/b,2s,20ms\n",
+                 "at,service,note\n1s,20ms,\n2s,20ms,\n2s,20ms,Max\n"):
         assert [each["code"] for each in errors(folder, text)] == ["wrong_value"]
     assert len(played(folder, "key,at,service\nsum,1s,2ms\n/total,2s,2ms\n")) == 2
 
@@ -318,7 +320,7 @@ def test_no_row_is_left_out_in_silence(text, note, folder):
 
 
 def delay_between_zones(folder, text, code=(0, 2)):
-    (folder / "r.csv").write_text(text)
+    (folder / "r.csv").write_bytes(text if isinstance(text, bytes) else text.encode())
     (folder / "s.json").write_text(json.dumps({
         "duration": "1ms", "nodes": {"e": {"algorithm": "endpoint", "count": 2}},
         "network": {"round_trips": "r.csv",
@@ -438,3 +440,50 @@ def test_fit_names_what_it_leaves_out_and_each_mistake_once(folder):
     assert "rows_commented_out" in fitted(folder, "load;p99_ms\n100;18\n#NV;19\n").stdout
     done = fitted(folder, "load,p99_ms,remark\n" + "100,18,fine\n" * 5, code=65)
     assert done.stdout.count("is no metric") == 1
+
+
+@pytest.mark.parametrize("text", [
+    'from,east,west\neast,,620\n"All values in microseconds, median of 100",,\n',
+    "from;east;west\neast;;620\nAll values in us, median of 100;;\n",
+    "from;east;west\neast;;620\n(microseconds);;\n",
+    "RTT (µs),east,west\neast,,620\n".encode("cp1252")], ids=range(4))
+def test_microseconds_do_not_pass_for_milliseconds(text, folder):
+    delay_between_zones(folder, text, code=65)
+
+
+@pytest.mark.parametrize("text", [
+    "src_zone,dst_zone,rtt,rtt_unit\neast,west,62000,us\n",
+    '{"from": "east", "to": "west", "rtt": {"avg": 62000, "unit": "us"}}\n',
+    "Round trips,March,\n,,\nDate,2025-03-04,\nby ping,,\nfrom,east,west\n,,\neast,,62\n",
+    "from,east,west,us\neast,,,\nwest,62,,\nus,,,\n"], ids=range(4))
+def test_round_trips_as_people_lay_them_out(text, folder):
+    assert delay_between_zones(folder, text) == "31ms"
+
+
+def test_a_comma_in_a_heading_does_not_beat_the_semicolons(folder):
+    assert played(folder, "At, s;Service, ms;key\n0,5;18,4;a\n") == [(500_000, 18_400, "a")]
+
+
+def test_the_resources_of_a_page_are_left_out_while_threads_take_turns(folder):
+    rows = [(0, 50, "home", 1), (5, 48, "home", 2), (0, 20, "home-0", 1), (5, 20, "home-0", 2)]
+    text = JMETER + "".join(f"{EPOCH_MS + at},{took},{label},200,OK,t{thread}\n"
+                            for at, took, label, thread in rows)
+    assert [service for _, service, _ in played(folder, text)] == [50_000, 48_000]
+
+
+@pytest.mark.needs("proxies")
+@pytest.mark.parametrize("member, name", [
+    ({"durationMs": 25}, "r.txt"), ({"elapsed": "25ms"}, "r.txt"),
+    ({"spent": 25}, "r.txt#at=ts,service=spent:ms,key=path")])
+def test_a_programs_log_has_other_lines_between_its_requests(member, name, folder):
+    other = {"ts": iso(0), "msg": "collected garbage"}
+    request = {"ts": iso(10**6), "path": "/a", "status": 200} | member
+    text = lines_of([other, request, other, request])
+    assert [service for _, service, _ in played(folder, text, name)] == [25_000] * 2
+
+
+@pytest.mark.needs("proxies")
+def test_a_log_from_kubectl_has_a_prefix_and_a_long_start(folder):
+    lines = ["starting"] * 200 + [PROXIES["traefik"](0, 200, "http://10.0.0.1:80", 125)]
+    text = "".join(f"[pod/traefik-0/traefik] {iso(0)} {each}\n" for each in lines)
+    assert [service for _, service, _ in played(folder, text)] == [125_000]

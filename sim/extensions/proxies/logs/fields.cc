@@ -19,7 +19,8 @@ constexpr std::pair<Field, std::string_view> names[] = {
     {{end}, " time_local time_iso8601 msec time timestamp @timestamp ts date datetime "},
     {{total, "s"}, " request_time requestTime rt session_time "},
     {{total, "ms"}, " %Ta %Tt %Tu "},
-    {{total}, " duration response_time responsetime responseTime req_time reqtime latency "},
+    {{total},
+     " duration response_time responsetime responseTime req_time reqtime latency elapsed took "},
     {{upstream, "s"}, " upstream_response_time upstreamResponseTime upstream_session_time urt "},
     {{upstream, "ms"}, " upstream_service_time x_envoy_upstream_service_time %Tr "},
     {{upstream}, " upstream_time upstreamtime upstream_duration upstream_latency apptime "},
@@ -116,10 +117,11 @@ Field field_named(std::string_view name, bool is_of_envoy) {
       return {is_of_envoy && field.role == end ? start : field.role, field.unit,
               list.substr(at + 1, name.size())};
   }
-  // A duration may have its unit in its name, as in latency_us.
-  const std::size_t bar = name.rfind('_');
-  const std::string_view unit = bar == name.npos ? "" : unit_named(name.substr(bar + 1));
-  const Role role = unit.empty() ? none : field_named(name.substr(0, bar)).role;
+  // A duration may have its unit in its name, as in latency_us or durationMs.
+  const std::size_t mark = name.find_last_of("_MNSU");
+  const std::string_view unit =
+      mark == name.npos ? "" : unit_named(lower(name.substr(mark + (name[mark] == '_'))));
+  const Role role = unit.empty() ? none : field_named(name.substr(0, mark)).role;
   return role == total || role == upstream ? Field{role, unit} : Field{};
 }
 
