@@ -1,4 +1,4 @@
-// The lock service in whole runs. The cases 'oracle*' print rows of results/accuracy.md.
+// The lock service in whole runs. The cases 'oracle*' print rows of results/theory-locks.csv.
 #include <doctest/doctest.h>
 
 #include <algorithm>
