@@ -78,21 +78,24 @@ bool names_summary(std::string_view cell) {
   return std::ranges::contains(names, lower(cell));
 }
 
-// Finds a row that sums up the others by its label, in any column that has no times.
+// Finds a row that sums up others by its label, in any column that has no times. A key or an
+// operation may be called "count" too, but then several rows have that name.
 class SummaryRows {
  public:
-  // A key or a server may well be called "sum". So in those columns, which have `names`, a label
-  // counts only with a capital letter or in the last row.
-  void see(const Table& table, std::size_t column, bool has_names) {
+  void see(const Table& table, std::size_t column) {
     const std::string_view cell = table.cell(column);
     if (!names_summary(cell)) return;
-    (has_names && lower(cell) == cell ? in_last_row_ : found_) = table.at(column);
+    const auto [label, is_new] = labels_.try_emplace(std::string(cell), table.at(column));
+    if (!is_new && cell != "Total" && cell != "Subtotal") label->second.reset();
   }
-  void begin_row() { in_last_row_.reset(); }
-  std::optional<Position> found() const { return found_ ? found_ : in_last_row_; }
+  std::optional<Position> found() const {
+    const auto first =
+        std::ranges::find_if(labels_, [](const auto& each) { return each.second.has_value(); });
+    return first == labels_.end() ? std::nullopt : first->second;
+  }
 
  private:
-  std::optional<Position> found_, in_last_row_;
+  std::map<std::string, std::optional<Position>> labels_;
 };
 
 class RequestTable {
@@ -157,10 +160,8 @@ class RequestTable {
       // k6 declares a metric in a row of its kind that has no values.
       const bool is_declaration = kind_ && cell(at_).empty() && cell(service_).empty();
       if (cell(kind_) != format_.kind_of_requests || is_declaration) continue;
-      summaries.begin_row();
       for (std::size_t i = 0; i < table_.headings().size() && is_spreadsheet; ++i) {
-        if (!is_at(at_, i) && !is_at(service_, i))
-          summaries.see(table_, i, is_at(key_, i) || is_at(server_, i));
+        if (!is_at(at_, i) && !is_at(service_, i)) summaries.see(table_, i);
       }
       const std::optional<LoggedRequest> each =
           is_other_line(result.is_log) ? std::nullopt : std::optional(request());

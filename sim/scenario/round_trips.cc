@@ -71,13 +71,15 @@ std::string_view unit_below(std::string_view titles) {
 
 // Finds a heading such as "unit", "time_unit", or "rtt_unit" beside "rtt_avg".
 std::optional<std::size_t> column_of_units(const Table& table, const Column& time) {
-  const std::string of_time = plain_heading(table.headings()[time.index]);
+  const std::string of_time = '_' + plain_heading(table.headings()[time.index]) + '_';
   for (std::size_t i = 0; i < table.headings().size(); ++i) {
     std::string heading = plain_heading(table.headings()[i]);
     if (heading.ends_with('s')) heading.pop_back();
     if (!heading.ends_with("unit")) continue;
     const std::string subject = plain_heading(heading.substr(0, heading.rfind("unit")));
-    if (of_time.contains(subject) || subject == "time" || subject == "rtt") return i;
+    if (subject.empty() || of_time.contains('_' + subject + '_') || subject == "time" ||
+        subject == "rtt")
+      return i;
   }
   return std::nullopt;
 }
@@ -199,16 +201,11 @@ bool is_row_of_times(RecordingLines& file) {
   return std::ranges::any_of(table.headings() | std::views::drop(1), is_time);
 }
 
-// The first row of half a matrix has no times, but only the name of a zone.
-bool names_heading(RecordingLines& file, const Table& above) {
-  const Table row(file);
-  return row.headings().size() == 1 && above.find(plain_heading(row.headings().front()));
-}
-
-// Moves to the next line that is no empty row of a spreadsheet.
-bool next_row(RecordingLines& file) {
+// Moves to the next line that has several cells, and adds the others to the titles.
+bool next_row(RecordingLines& file, std::string& titles) {
   while (file.next()) {
-    if (file.line().find_first_not_of(",;\t\" ") != std::string_view::npos) return true;
+    if (!Table(file).is_title()) return true;
+    titles.append(file.line()) += '\n';
   }
   return false;
 }
@@ -237,18 +234,16 @@ std::string remarks_in(std::string_view text) {
 
 // `ahead` reads the same text.
 RoundTrips read_either_form(RecordingLines& file, RecordingLines& ahead, std::string titles) {
-  next_row(ahead);
-  while (next_row(file)) {
-    const bool has_next_line = next_row(ahead);
+  std::string ignored;
+  next_row(ahead, ignored);
+  while (next_row(file, titles)) {
+    const bool has_next_row = next_row(ahead, ignored);
     Table table(file);
-    if (!table.is_title()) {
-      const std::optional<Column> from = table.column_for("from", headings_of_senders);
-      const std::optional<Column> to = table.column_for("to", headings_of_receivers);
-      if (from && to) return read_pings(file, table, *from, *to, titles);
-      if (table.is_json()) return {};
-      if (!has_next_line || is_row_of_times(ahead) || names_heading(ahead, table))
-        return read_matrix(file, table, titles);
-    }
+    const std::optional<Column> from = table.column_for("from", headings_of_senders);
+    const std::optional<Column> to = table.column_for("to", headings_of_receivers);
+    if (from && to) return read_pings(file, table, *from, *to, titles);
+    if (table.is_json()) return {};
+    if (!has_next_row || is_row_of_times(ahead)) return read_matrix(file, table, titles);
     titles.append(file.line()) += '\n';
   }
   return {};

@@ -16,27 +16,30 @@ constexpr std::size_t max_columns = 10'000;
 constexpr std::size_t max_lines_of_row = 100;
 constexpr std::string_view whole_row = "a whole row";
 
-char most_frequent_separator(std::string_view line) {
+char commonest_separator(std::string_view line) {
   std::vector<std::string> cells;
-  return std::ranges::max({',', ';', '\t'}, {}, [&](char separator) {
+  return std::ranges::max({';', ',', '\t'}, {}, [&](char separator) {
     split_cells(line, separator, cells);
     return cells.size();
   });
 }
 
-// A spreadsheet that separates by tabs or semicolons does not quote the comma of "Service, ms". A
-// tab after another separator only aligns the columns.
+// Takes a cell such as "at,service" or "at,", but not "Service, ms".
+bool has_separator(std::string_view cell) {
+  const auto separates = [](char mark, char next) { return mark == ',' && next != ' '; };
+  return cell.ends_with(',') || cell.ends_with(';') ||
+         std::ranges::adjacent_find(cell, separates) != cell.end();
+}
+
+// A spreadsheet that separates by tabs or semicolons does not quote the commas of its headings.
 char separator_of_headings(std::string_view line) {
   std::vector<std::string> cells;
   for (const char separator : {'\t', ';'}) {
     split_cells(line, separator, cells);
     std::erase(cells, "");
-    const auto is_aligned = [](std::string_view cell) {
-      return cell.ends_with(',') || cell.ends_with(';');
-    };
-    if (cells.size() > 1 && std::ranges::none_of(cells, is_aligned)) return separator;
+    if (cells.size() > 1 && std::ranges::none_of(cells, has_separator)) return separator;
   }
-  return most_frequent_separator(line);
+  return commonest_separator(line);
 }
 
 bool is_blank(const std::vector<std::string>& cells) {
@@ -78,7 +81,7 @@ Table::Table(RecordingLines& file, std::string_view headings) : file_(file) {
     return;
   }
   separator_ =
-      headings.empty() ? separator_of_headings(file.line()) : most_frequent_separator(file.line());
+      headings.empty() ? separator_of_headings(file.line()) : commonest_separator(file.line());
   headings.empty() ? split_cells(file.line(), separator_, cells_)
                    : split_cells(headings, ',', cells_);
   while (!cells_.empty() && cells_.back().empty()) cells_.pop_back();

@@ -161,7 +161,7 @@ def test_a_row_of_totals_is_no_request(folder):
                  "key,at,service\n/a,1s,20ms\n/a Total,1s,20ms\n/b,2s,20ms\n",
                  "at,service,note\n1s,20ms,\n2s,20ms,\n2s,20ms,Max\n"):
         assert [each["code"] for each in errors(folder, text)] == ["wrong_value"]
-    assert len(played(folder, "key,at,service\nsum,1s,2ms\n/total,2s,2ms\n")) == 2
+    assert len(played(folder, "op,key,at,service\n" + "sum,Order Count,1s,2ms\n" * 2)) == 2
 
 
 @pytest.mark.parametrize("whole", ["", ".0"])
@@ -455,13 +455,15 @@ def test_microseconds_do_not_pass_for_milliseconds(text, folder):
     "src_zone,dst_zone,rtt,rtt_unit\neast,west,62000,us\n",
     '{"from": "east", "to": "west", "rtt": {"avg": 62000, "unit": "us"}}\n',
     "Round trips,March,\n,,\nDate,2025-03-04,\nby ping,,\nfrom,east,west\n,,\neast,,62\n",
-    "from,east,west,us\neast,,,\nwest,62,,\nus,,,\n"], ids=range(4))
+    "from,east,west\nEurope,,\neast,0,62\n",
+    "from,east,west,us\neast,,,\nwest,62,,\nus,,,\n"], ids=range(5))
 def test_round_trips_as_people_lay_them_out(text, folder):
     assert delay_between_zones(folder, text) == "31ms"
 
 
 def test_a_comma_in_a_heading_does_not_beat_the_semicolons(folder):
     assert played(folder, "At, s;Service, ms;key\n0,5;18,4;a\n") == [(500_000, 18_400, "a")]
+    assert played(folder, 'at,service,key,"tags; other"\n1s,2ms,a,b\n') == [(10**6, 2000, "a")]
 
 
 def test_the_resources_of_a_page_are_left_out_while_threads_take_turns(folder):

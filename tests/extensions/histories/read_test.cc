@@ -158,11 +158,14 @@ TEST_CASE("the order of the lines is no time if their stamps have another") {
   };
   CHECK(read(history("timestamp", {"9", "10", "10", "11.5"})).unit == TimeUnit::line);
   CHECK(read(history("timeout", {"30", "40", "10", "20"})).unit == TimeUnit::line);
-  CHECK(read(history("time_taken", {"null", "12", "null", "7"})).unit == TimeUnit::line);
+  CHECK(read(history("response_time", {"0", "12", "0", "7"})).unit == TimeUnit::line);
+  CHECK(read(history("wall_time", {R"("9:59:59")", R"("10:00:00")", "null", "null"})).unit ==
+        TimeUnit::line);
   for (const std::string& text :
        {history("timestamp", {"30", "40", "10", "20"}),
         history("createdAt", {"1741082400030", "1741082400040", "1741082400010", "1741082400020"}),
         history("wall_time", {R"("10:00:03")", R"("10:00:04")", R"("10:00:01")", R"("10:00:02")"}),
+        history(R"(run_id":1741082400,"ts)", {"30", "40", "10", "20"}),
         history("Time_s", {"0.35e1", "4", "1", "2"}),
         history("ts", {date("03"), date("04"), date("03.5"), date("01")})}) {
     CHECK(refusal(text, "3:1 inconsistent_history").contains("order"));

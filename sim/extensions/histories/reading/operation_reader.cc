@@ -20,16 +20,29 @@ std::string text_of(const Datum& datum) {
   return datum.kind == Datum::Kind::integer ? std::to_string(datum.integer) : datum.text;
 }
 
+// A date is a stamp under any name. Another number may be a duration, unless its name is one of
+// these, perhaps with a unit.
 bool looks_like_stamp(const std::string& member, const std::string& text) {
-  constexpr std::string_view short_names[] = {"ts", "t", "at", "end", "clock"};
-  const std::string name = lower(member);
-  return parse_date(text) || (name.contains("time") && !name.contains("timeout")) ||
-         std::ranges::contains(short_names, name.substr(0, name.find_first_of("_-")));
+  constexpr std::string_view names[] = {"time",     "timestamp", "ts",       "t",
+                                        "at",       "end",       "endtime",  "eventtime",
+                                        "walltime", "clock",     "monotonic"};
+  std::string letters = lower(member);
+  std::erase_if(letters, [](char c) { return c < 'a' || c > 'z'; });
+  const auto is_called = [&](std::string_view name) {
+    return letters == name ||
+           (letters.starts_with(name) && !unit_named(letters.substr(name.size())).empty());
+  };
+  return parse_date(text) || std::ranges::any_of(names, is_called);
 }
 
-Stamp stamp_of(const std::string& text) {
-  const std::optional<TimeStamp> whole = parse_time_stamp(text, "ns");
-  return whole ? Stamp{whole->time, parse_measured(text, "s"), {}} : Stamp{{}, {}, text};
+std::optional<Stamp> stamp_of(const std::string& text) {
+  const std::size_t colon = text.find(':');
+  const bool is_time_of_day = colon == 1 || colon == 2;
+  const std::string whole_date =
+      is_time_of_day ? (colon == 1 ? "2001-01-01T0" : "2001-01-01T") + text : text;
+  return parse_time_stamp(whole_date, "ns").transform([&](const TimeStamp& whole) {
+    return Stamp{whole.time, parse_measured(text, "s")};
+  });
 }
 
 }  // namespace
@@ -110,7 +123,7 @@ void OperationReader::fill(ParsedLine& line, const Datum& map) {
     }
     line.time = time->integer;
   }
-  if (!line.has_time) fill_stamp(line, map);
+  if (!line.has_time) fill_stamps(line, map);
   if (const Datum* key = map.find("key"); key != nullptr && key->kind != Datum::Kind::null) {
     line.has_key = true;
     line.key = word(*key);
@@ -147,15 +160,28 @@ void OperationReader::fill(ParsedLine& line, const Datum& map) {
   }
 }
 
-void OperationReader::fill_stamp(ParsedLine& line, const Datum& map) const {
+void OperationReader::fill_stamps(ParsedLine& line, const Datum& map) const {
   constexpr std::string_view data[] = {"value", "key", "process", "client", "session", "sum"};
-  for (std::size_t i = 0; i + 1 < map.items.size() && !line.stamp; i += 2) {
+  for (std::size_t i = 0; i + 1 < map.items.size(); i += 2) {
     const std::string& name = map.items[i].text;
     if (!may_be_stamp(name) || std::ranges::contains(data, name)) continue;
     const std::string text = text_of(map.items[i + 1]);
-    if (text.empty() || !(stamp_name_ || looks_like_stamp(name, text))) continue;
-    line.stamp_name = name;
-    line.stamp = stamp_of(text);
+    if (!last_stamps_ && !looks_like_stamp(name, text)) continue;
+    if (const std::optional<Stamp> stamp = stamp_of(text)) line.stamps.emplace_back(name, *stamp);
+  }
+}
+
+// The order of the lines stands for the time, which is wrong if their own stamps have another.
+void OperationReader::note_stamps(const ParsedLine& line) {
+  if (!last_stamps_) last_stamps_.emplace();
+  for (const auto& [name, stamp] : line.stamps) {
+    if (std::exchange((*last_stamps_)[std::string(name)], stamp) <= stamp) continue;
+    last_stamps_->clear();  // One error is enough.
+    return complain(
+        ErrorCode::inconsistent_history, line,
+        "the lines are not in the order of their " + quoted(name) +
+            "; if that is the time of each line, give it as \"time\" in whole nanoseconds, and "
+            "otherwise leave it out");
   }
 }
 
@@ -168,15 +194,7 @@ void OperationReader::note_time(const ParsedLine& line) {
   } else {
     lines_.push_back(line.number);
   }
-  if (line.by_nemesis) return;
-  if (!stamp_name_) stamp_name_ = line.stamp_name;
-  // The order of the lines stands for the time, which is wrong if their own stamps have another.
-  if (!line.stamp || std::exchange(last_stamp_, line.stamp) <= line.stamp) return;
-  complain(ErrorCode::inconsistent_history, line,
-           "the lines are not in the order of their " + quoted(line.stamp_name) +
-               "; if that is the time of each line, give it as \"time\" in whole nanoseconds, and "
-               "otherwise leave it out");
-  stamp_name_ = "";  // One error is enough.
+  if (!line.by_nemesis) note_stamps(line);
 }
 
 void OperationReader::add(const ParsedLine& line) {

@@ -2,10 +2,11 @@
 #pragma once
 
 #include <limits>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "sim/extensions/histories/reading/datum.h"
@@ -33,9 +34,9 @@ struct ParsedMicro {
   Word value = nil;
 };
 
-// Orders dates, and numbers of an unknown unit. The second member tells their fractions apart, and
-// the third has any other text, such as a time of day.
-using Stamp = std::tuple<Duration, std::optional<Duration>, std::string>;
+// Orders dates, and numbers of an unknown unit. The second member tells their fractions apart.
+using Stamp = std::pair<Duration, std::optional<Duration>>;
+using Stamps = std::map<std::string, Stamp, std::less<>>;  // The key is the name of a member.
 
 struct ParsedLine {
   std::uint32_t number = 0;
@@ -53,9 +54,7 @@ struct ParsedLine {
   bool is_final = false;   // see PlainOperation
   Word process = 0;
   std::int64_t time = 0;
-  // A line without a time may have a stamp under another name.
-  std::string_view stamp_name;
-  std::optional<Stamp> stamp;
+  std::vector<std::pair<std::string_view, Stamp>> stamps;  // These stand in for a missing time.
   Word key = nil;
   Word client = nil;
   Word session = nil;  // of the client
@@ -86,9 +85,9 @@ class OperationReader {
   void add(const ParsedLine& line);
   // Fills `line` from a parsed map.
   void fill(ParsedLine& line, const Datum& map);
-  // Without times, the first operation shows under which name the lines have a stamp, if any.
+  // Without times, the first operation shows which members of the lines are stamps.
   bool may_be_stamp(std::string_view member) const {
-    return !stamp_name_ || member == *stamp_name_;
+    return !last_stamps_ || last_stamps_->contains(member);
   }
   Word word(const Datum& datum) { return word_of(datum, values()); }
   void complain(ErrorCode code, const ParsedLine& line, std::string sentence,
@@ -158,8 +157,9 @@ class OperationReader {
   static constexpr Time long_ago{std::numeric_limits<std::int64_t>::min()};
 
   void fill_micros(ParsedLine& line, const Datum& value);
-  void fill_stamp(ParsedLine& line, const Datum& map) const;
+  void fill_stamps(ParsedLine& line, const Datum& map) const;
   void note_time(const ParsedLine& line);
+  void note_stamps(const ParsedLine& line);
   void add_nameless(const ParsedLine& line);
   Word find_invocation(const ParsedLine& line);
   void take(const ParsedLine& line);
@@ -180,8 +180,7 @@ class OperationReader {
   std::vector<std::uint32_t> lines_;  // of the events without times, in their order
   std::int64_t first_time_ = 0;
   std::int64_t last_time_ = 0;
-  std::optional<std::string> stamp_name_;
-  std::optional<Stamp> last_stamp_;
+  std::optional<Stamps> last_stamps_;
 };
 
 // The limit on the nesting of values.
