@@ -34,7 +34,7 @@ struct OutageCause {
 struct OutageReport {
   RequestSet requests;
   Outage outage;
-  // The requests that began in the outage have met these. `outage.failures` is their sum.
+  // The outage's own requests have met these. `outage.failures` is their sum.
   FailureCounts failures = {};
   // If the outage hit only some requests, these count the other requests that succeeded during it,
   // and the other shards, clients or kinds of operations that had an outage at the same time.

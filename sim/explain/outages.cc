@@ -17,10 +17,24 @@ void for_each_set(const ClientOperation& op, const RequestClasses& classes, cons
   visit(RequestSet{Kind::client, op.client.value});
 }
 
-// A request belongs to the outage in which it began, even if it fails long after that.
-bool has_begun_in(const Period& outage, Time began) {
-  return outage.from <= began && began < outage.to;
-}
+// A request belongs to an outage if it began in it, or was not overdue when the outage began. It
+// may fail long after the end, and then says nothing about a later outage.
+class FailedRequest {
+ public:
+  FailedRequest(const HistoryLine& line, Duration slowest_success)
+      : began_(line.operation->invoked), overdue_at_(saturating_add(began_, slowest_success)) {}
+
+  bool belongs_to(const Period& outage) const {
+    return outage.from <= overdue_at_ && began_ < outage.to;
+  }
+  bool belongs_to_ongoing(const OutageTracker& outages) const {
+    return belongs_to({outages.last_ended().to, Time::max()});
+  }
+
+ private:
+  Time began_;
+  Time overdue_at_;
+};
 
 // Tracks the outages that hit only the writes, one kind of operation, one shard or one client.
 //
@@ -39,7 +53,7 @@ class PartialOutages {
   }
 
   // `service_outage` is the outage of the whole service that this line ends, or null.
-  void record(const HistoryLine& line, const Outage* service_outage) {
+  void record(const HistoryLine& line, const Outage* service_outage, Duration slowest_success) {
     if (service_outage != nullptr) note_service_outage(*service_outage);
     const RequestCounts after{total_counts_.begun + line.invocation,
                               total_counts_.succeeded + (line.what() == RequestEvent::succeeded)};
@@ -53,9 +67,9 @@ class PartialOutages {
         state.failures.clear();
       } else if (line.what() == RequestEvent::failed) {
         state.at_last_failure = after;
-        const Time began = line.operation->invoked;
-        if (began >= state.outages.last_ended().to) ++state.failures[line.failure];
-        if (state.worst && has_begun_in(state.worst->outage, began))
+        const FailedRequest request(line, slowest_success);
+        if (request.belongs_to_ongoing(state.outages)) ++state.failures[line.failure];
+        if (state.worst && request.belongs_to(state.worst->outage))
           ++state.worst->failures[line.failure];
       }
     });
@@ -107,7 +121,7 @@ class PartialOutages {
     OutageTracker outages;
     RequestCounts at_outage_start;
     RequestCounts at_last_failure;
-    FailureCounts failures;  // Their requests began after the last success.
+    FailureCounts failures;  // These belong to the ongoing outage.
     std::optional<CandidateOutage> worst;
   };
 
@@ -195,8 +209,9 @@ class Outages final : public Explainer, public RunListener {
 
   void line(const HistoryLine& line) override {
     const Outage* ended = line.what() == RequestEvent::succeeded ? &outages_.last_ended() : nullptr;
-    partial_outages_.record(line, ended);
-    if (line.what() == RequestEvent::failed) count_failure(line.failure, line.operation->invoked);
+    const Duration slowest_success = run_.observer.metrics().all().requests().answered.max();
+    partial_outages_.record(line, ended, slowest_success);
+    if (line.what() == RequestEvent::failed) count_failure(line.failure, {line, slowest_success});
     if (ended == nullptr) return;
     EndedOutage& longest = ended->is_first ? first_ : longest_later_;
     if (ended->downtime() > longest.outage.downtime()) longest = {*ended, failures_since_success_};
@@ -258,10 +273,10 @@ class Outages final : public Explainer, public RunListener {
     FailureCounts failures;
   };
 
-  void count_failure(const RequestFailure& failure, Time began) {
-    if (began >= outages_.last_ended().to) ++failures_since_success_[failure];
+  void count_failure(const RequestFailure& failure, const FailedRequest& request) {
+    if (request.belongs_to_ongoing(outages_)) ++failures_since_success_[failure];
     for (EndedOutage* each : {&first_, &longest_later_}) {
-      if (has_begun_in(each->outage, began)) ++each->failures[failure];
+      if (request.belongs_to(each->outage)) ++each->failures[failure];
     }
   }
 

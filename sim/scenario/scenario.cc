@@ -139,9 +139,11 @@ std::optional<FinalReads> Scenario::final_reads() const {
   reads->turns = workload_target().count;
   if (reads->at) return reads;
   reads->at = saturating_add(Time{} + duration, 1_ns);
-  // Behind a balancer, the reads take as many turns as they would without it.
-  for (const NodeGroup* store : serving_groups(workload_target()))
-    reads->turns = std::max(reads->turns, store->count);
+  // If one read may be stale, a balancer must not shorten the turns.
+  for (const NodeGroup* store : serving_groups(workload_target())) {
+    if (!store->support(Operation::read).linearizable)
+      reads->turns = std::max(reads->turns, store->count);
+  }
   return reads;
 }
 

@@ -112,6 +112,9 @@ def test_an_outage_has_the_failures_of_the_requests_that_began_in_it(folder):
     assert "requests_failed" not in [each["code"] for each in frozen["observed"]]
     told = answer(folder, WEB | {"faults": [crash]})
     assert told["outages"][0]["failed"] == told["failures"][0]["count"] > 30
+    in_flight, = answer(folder, WEB | {"faults": [{"at": "3s", "crash": 1}]}, "--set", "service=1s",
+                        "--set", "concurrency=200", "--set", "workload.stop=3s")["outages"]
+    assert in_flight["failed"] > 30
 
 
 @pytest.mark.needs("balancing")

@@ -77,7 +77,8 @@ MetricValue lost_write_count(const MeasuredRun& run, const Metric&) {
   if (losses.count > 0 && may_last_turn_be_stale(*reads, scenario))
     return MetricValue::at_least(0).because(
         "final_reads_incomplete", "the final reads may have missed the replicas that have a write",
-        "raise workload.final_reads.interval beyond the time that the replicas need to agree");
+        "set the store's ask_all and read_repair, or let the turns of final_reads outlast its "
+        "anti_entropy");
   const MetricValue limit = MetricValue::at_least(losses.count);
   if (run.observer.operation_counts().of_kind(Operation::add).ok > 0)
     return limit.because("counter_names_no_write",
