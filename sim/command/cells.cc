@@ -30,15 +30,14 @@ void share(std::span<CellPlan> sides, const std::string& path, bool OpenKeys::* 
   }
 }
 
-// A short run looks better than a long one. A duration that the user has given comes first.
+// A short run looks better than a long one. No side gets shorter, since it might lose a fault.
 void share_duration(std::span<CellPlan> sides) {
-  std::pair<bool, Duration> longest;
-  for (const CellPlan& side : sides)
-    longest = std::max(longest, {!side.scenario.open_keys.duration, side.scenario.duration});
+  Duration longest;
+  for (const CellPlan& side : sides) longest = std::max(longest, side.scenario.duration);
   for (CellPlan& side : sides) {
     Scenario& scenario = side.scenario;
-    if (scenario.open_keys.duration && scenario.duration != longest.second)
-      note_shared(side, "duration", to_text(scenario.duration = longest.second));
+    if (scenario.open_keys.duration && scenario.duration != longest)
+      note_shared(side, "duration", to_text(scenario.duration = longest));
   }
 }
 

@@ -178,9 +178,11 @@ PairedComparison compare_variants(std::span<const CellPlan> variants,
                                   Ratio confidence, Trials& trials) {
   const std::vector<MeasuredCell> cells = trials.measure(orders_of(variants, metrics, seeds));
   PairedComparison result = compare_cells(cells, metrics, confidence);
-  // The clients of a closed loop react to answers, even if the digests end before they do.
-  result.same_jobs &= std::ranges::none_of(variants, [](const CellPlan& each) {
-    return each.scenario.workload && each.scenario.workload->is_closed_loop();
+  // The clients of a closed loop may react to answers, or a workload stop, after the digests end.
+  const std::optional<Workload>& first = variants.front().scenario.workload;
+  result.same_jobs &= std::ranges::none_of(variants, [&](const CellPlan& each) {
+    const std::optional<Workload>& own = each.scenario.workload;
+    return own && (own->is_closed_loop() || (first && own->stop != first->stop));
   });
   return result;
 }

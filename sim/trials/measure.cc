@@ -8,6 +8,7 @@
 #include "sim/run/readiness.h"
 #include "sim/scenario/json.h"
 #include "sim/trials/judge.h"
+#include "sim/trials/steady_window.h"
 
 namespace ballast {
 namespace {
@@ -35,7 +36,11 @@ class Sides {
  private:
   // Clients that wait for a slow rival would miss such a fault, or a part of it.
   bool has_incident_before(Time start) const {
-    const auto is_missed = [&](const Fault& fault) { return !fault.every && fault.at < start; };
+    const auto is_missed = [&](const Fault& fault) {
+      const bool is_steady =
+          fault.every || (fault.at == Time{} && !fault.when && stands_for_good(fault));
+      return !is_steady && !fault.after && fault.at < start;
+    };
     return std::ranges::any_of(cells_, [&](const CellPlan& each) {
       return std::ranges::any_of(each.scenario.faults, is_missed);
     });

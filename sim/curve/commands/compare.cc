@@ -34,6 +34,12 @@ bool ends_in_warmup(const Scenario& scenario) {
              scenario.workload->jobs->warmup_time();
 }
 
+// Says when the measured requests begin and end.
+std::pair<Time, Duration> span_of(const CellPlan& plan) {
+  const Scenario& s = plan.scenario;
+  return {s.measured_from(), s.workload ? s.workload->stop.value_or(s.length()) : s.length()};
+}
+
 // Warns of what casts doubt on the figures. `totals` has an element for each scenario.
 void warn_of_scenarios(const VariantGrid& grid, const std::vector<CellTotals>& totals,
                        Result& result) {
@@ -62,14 +68,14 @@ void warn_of_scenarios(const VariantGrid& grid, const std::vector<CellTotals>& t
     notes.push_back({labels[v], own});
   }
   std::ranges::move(distinct_notes(notes), std::back_inserter(result.warnings));
-  const auto differs = [&first = grid.plans.front().scenario](const CellPlan& each) {
-    return each.scenario.length() != first.length() ||
-           to_json(each.scenario.faults) != to_json(first.faults);
+  const auto differs = [&first = grid.plans.front()](const CellPlan& each) {
+    return span_of(each) != span_of(first) ||
+           to_json(each.scenario.faults) != to_json(first.scenario.faults);
   };
   if (grid.axes.size() == 1 && grid.axes[0].path == "file" &&
       std::ranges::any_of(grid.plans, differs))
     result.warnings.push_back(
-        {"files_differ", "the files differ in their faults or their duration"});
+        {"files_differ", "the files differ in their faults or in the span that they measure"});
 }
 
 // Returns the exit code of a variant's claims, and warns of the first that does not pass. The table
@@ -156,13 +162,15 @@ SeedList seeds_for(const Arguments& arguments, std::uint64_t usual, const Compar
 void describe_method(const ComparisonSetup& setup, std::span<const CellTotals> totals,
                      Result& result) {
   const CellSpec& first = setup.grid.plans.front().spec;
-  const auto has_same_span = [&](const CellPlan& each) { return each.spec.length == first.length; };
+  const auto has_same_span = [&](const CellPlan& each) {
+    return span_of(each) == span_of(setup.grid.plans.front());
+  };
   result.title = first.name;
   result.method =
       formatted("seeds {}, {} intervals of {}", setup.seeds.text(), percent_text(setup.confidence),
                 std::ranges::all_of(setup.grid.plans, has_same_span) ? span_text(first)
                 : first.warmup                                       ? "the steady state"
-                                                                     : "the whole runs");
+                                                                     : "different spans");
   result.data.push_back({"seeds", setup.seeds.text()});
   std::vector<ResultRow>& values = result.tables.front().rows;
   for (std::size_t v = 0; v < values.size(); ++v)

@@ -115,8 +115,8 @@ class ComparisonReport {
       table.footnotes.emplace_back(failures_count);
     table.footnotes.emplace_back(all_.same_jobs
                                      ? "every value got the same requests at the same times"
-                                     : "the requests differ between the values: the workloads "
-                                       "differ, or clients react to answers");
+                                     : "the requests differ between the values: the workloads or "
+                                       "their starts differ, or clients react to answers");
     return table;
   }
 
@@ -188,12 +188,24 @@ class ComparisonReport {
     return share_text(requests.failed, requests.count());
   }
 
+  // A healthy service also has gaps between its answers. So an outage counts as longer only if it
+  // is so by more than the slow successes of either variant take.
+  bool is_mere_rhythm(const MetricComparison& compared, std::size_t a, std::size_t b) const {
+    if (!compared.metric.is_guardrail || compared.metric.unit != MetricUnit::duration) return false;
+    const auto slow = [&](std::size_t v) {
+      return WideSigned{all_.variants[v].metrics.requests.answered.quantile({99, 100}).ns};
+    };
+    return compared.values[a].value - compared.values[b].value < std::min(slow(a), slow(b))
+                                                                     << fine_bits;
+  }
+
   // Returns a text such as "p99 (20 ms, against 5 ms under random)" if some value without a
   // violation is significantly better in this metric than the variant.
   std::string drawback_of(std::size_t variant, const MetricComparison& compared) const {
     std::optional<std::size_t> better;
     for (std::size_t v = 0; v < names_.size(); ++v) {
-      const bool is_better = all_.variants[v].violated == 0 && compared.is_better(v, variant);
+      const bool is_better = all_.variants[v].violated == 0 && compared.is_better(v, variant) &&
+                             !is_mere_rhythm(compared, variant, v);
       if (is_better && (!better || v == compared.best)) better = v;
     }
     if (!better) return {};
