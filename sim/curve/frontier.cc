@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <ranges>
 
 #include "sim/base/cancellation.h"
 #include "sim/trials/boundary.h"
@@ -40,6 +41,8 @@ class FrontierSearch final : private Boundary {
     if (breaks_at(highest_) != lowest_breaks) {
       towards_safety_ = lowest_breaks ? 1 : -1;
       find_ends();
+    } else if (lowest_breaks) {
+      look_between_ends();
     }
     for (const auto& [value, each] : found_.values) {
       const bool matters =
@@ -107,6 +110,17 @@ class FrontierSearch final : private Boundary {
     const Frontier::Value first = found_.values.at(value);
     keep(value, first.spec, trials_.confirm(first));
     return standing_at(value) == CellStanding::holds;
+  }
+
+  void look_between_ends() {
+    while (!found_.holds_between) {
+      std::map<Rung, MissedBounds> missed;
+      for (const auto& [value, each] : found_.values)
+        missed[from_safe_end(index_of(value))].insert_range(std::views::keys(each.broken_claims()));
+      const std::optional<Rung> between = between_opposite_misses(missed);
+      if (!between) return;
+      if (is_confirmed(value_at(*between))) found_.holds_between = value_at(*between);
+    }
   }
 
   void find_ends() {
@@ -195,6 +209,18 @@ class FrontierSearch final : private Boundary {
 };
 
 }  // namespace
+
+std::map<std::string, std::uint64_t> Frontier::Value::broken_claims() const {
+  std::map<std::string, std::uint64_t> counts;
+  for (const RunRow* row : rows) {
+    if (row->verdict == Verdict::violated) ++counts[row->property];
+  }
+  for (const ClaimTotal& each : totals.claims) {
+    if (each.kind == ClaimKind::bound && each.worst == ClaimState::broken)
+      counts[each.name] += each.runs_with_worst;
+  }
+  return counts;
+}
 
 Frontier find_frontier(const FrontierQuestion& question, Trials& trials) {
   Frontier found;

@@ -30,6 +30,8 @@ struct Frontier {
     CellSpec spec;
     CellStanding standing = CellStanding::undecided;
 
+    // Counts the runs by the property or the bound that they have broken.
+    std::map<std::string, std::uint64_t> broken_claims() const;
     std::uint64_t judged_runs() const { return totals.runs() - totals.undecided_runs; }
     std::uint64_t broken_runs() const {
       return std::min(totals.violated + totals.runs_missing_bound, judged_runs());
@@ -42,6 +44,8 @@ struct Frontier {
   std::optional<std::int64_t> breaks;
   // This value leaves the answer open: an end of the range, or one between the two above.
   std::optional<std::int64_t> undecided;
+  // Both ends break, for different reasons, and this value holds.
+  std::optional<std::int64_t> holds_between;
   // These values hold although they lie beyond one that clearly breaks.
   std::vector<std::int64_t> holds_again;
 };

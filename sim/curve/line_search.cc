@@ -293,7 +293,13 @@ class ObjectiveSearch final : public LoadBoundary {
   }
 
   bool explore(const Bracket& known) override {
-    return !known.last_true && has_hope() && look_lower();
+    if (known.last_true) return false;
+    std::map<Rung, MissedBounds> missed;
+    for (const auto& [load, each] : cells_.measured())
+      missed[rung_of(load.milli)] = each.point.missed;
+    if (const std::optional<Rung> between = between_opposite_misses(missed))
+      return want({*between}, LoadCells::few_runs);
+    return has_hope() && look_lower();
   }
   Effort least_effort(Rung rung) const override {
     return std::max(cells_.least_effort(load_at(rung)), LoadCells::all_runs);

@@ -175,9 +175,11 @@ CurvePoint point_of(OfferedLoad load, const MeasuredCell& cell, std::span<const 
   point.keeps_up = judge_load(point, complete, cost_of_faults);
   if (!objectives.empty()) point.meets_objective = point.keeps_up;
   for (const Requirement& each : objectives) {
-    point.meets_objective = std::min(point.meets_objective,
-                                     judge_objective(each, metrics, complete, cell.totals, point));
+    const Certainty own = judge_objective(each, metrics, complete, cell.totals, point);
+    point.meets_objective = std::min(point.meets_objective, own);
+    if (!is_likely(own)) point.missed.insert(each.metric.name + bound_text(each));
   }
+  if (point.is_overloaded()) point.missed.insert("capacity");
   return point;
 }
 

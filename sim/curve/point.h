@@ -27,6 +27,7 @@ struct CurvePoint : RequestCounts {
   // A point without a complete run is clearly false in both.
   Certainty keeps_up = Certainty::clearly_false;
   Certainty meets_objective = Certainty::clearly_false;  // This includes keeping up.
+  MissedBounds missed;                                   // The capacity counts as a bound too.
   // This is set if some run has only a lower limit that does not meet an objective, as when it
   // has ended during the outage that the objective bounds.
   std::optional<UndecidedTotal> unfinished;

@@ -1,6 +1,7 @@
 #include "sim/trials/boundary.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "sim/base/assert.h"
 
@@ -19,6 +20,15 @@ Bracket bracket_of(const RungAnswers& answers) {
     if (known.last_true) break;
   }
   return known;
+}
+
+std::optional<Rung> between_opposite_misses(const std::map<Rung, MissedBounds>& missed) {
+  for (const auto& [low, high] : missed | std::views::pairwise) {
+    if (high.first - low.first > 1 && !low.second.empty() && !high.second.empty() &&
+        std::ranges::find_first_of(low.second, high.second) == low.second.end())
+      return low.first + (high.first - low.first) / 2;
+  }
+  return std::nullopt;
 }
 
 bool Boundary::narrow() {

@@ -13,6 +13,8 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
 namespace ballast {
@@ -47,6 +49,11 @@ struct Bracket {
 // The boundary ends the first stretch of rungs at which the claim is likely true. The lowest rungs
 // may come before that stretch, as when one failure is a large share of a light load.
 Bracket bracket_of(const RungAnswers& answers);
+
+// One bound may need a high rung, and another a low one. So if two neighbours among the measured
+// rungs miss no common bound, all bounds may be met between them. Returns the middle of such a gap.
+using MissedBounds = std::set<std::string>;
+std::optional<Rung> between_opposite_misses(const std::map<Rung, MissedBounds>& missed);
 
 class Boundary {
  public:

@@ -75,26 +75,13 @@ Range parse_range(const std::string& text) {
       "network.loss=0%:60%");
 }
 
-// Counts the runs by the property or the bound that they have broken.
-std::map<std::string, std::uint64_t> broken_claims(const Frontier::Value& value) {
-  std::map<std::string, std::uint64_t> counts;
-  for (const RunRow* row : value.rows) {
-    if (row->verdict == Verdict::violated) ++counts[row->property];
-  }
-  for (const ClaimTotal& each : value.totals.claims) {
-    if (each.kind == ClaimKind::bound && each.worst == ClaimState::broken)
-      counts[each.name] += each.runs_with_worst;
-  }
-  return counts;
-}
-
 // Only files have the last metric, which is `failed`, if nobody has asked for it.
 ResultRow value_row(const Frontier::Value& value, std::span<const Metric> metrics,
                     std::size_t shown) {
   const CellTotals& totals = value.totals;
   ResultRow properties;
   std::vector<std::string> broken;
-  for (const auto& [property, count] : broken_claims(value)) {
+  for (const auto& [property, count] : value.broken_claims()) {
     properties.push_back({property, count});
     broken.push_back(formatted("{} {}", property, with_commas(count)));
   }
@@ -191,7 +178,15 @@ Note why_undecided(const Frontier::Value& value) {
 ExitCode judge_frontier(const Frontier& frontier, const Range& range, Result& result) {
   const Frontier::Value &lowest = frontier.values.at(range.low),
                         &highest = frontier.values.at(range.high);
-  if (lowest.standing == CellStanding::breaks && highest.standing == CellStanding::breaks) {
+  if (frontier.holds_between) {
+    const std::string holds = range.text(*frontier.holds_between);
+    result.headline = formatted("two frontiers: {} holds, and {} and {} break it; search each side",
+                                holds, range.text(range.low), range.text(range.high));
+    result.data.push_back({"holds_at", holds});
+    return ExitCode::held;
+  }
+  if (lowest.standing == CellStanding::breaks && highest.standing == CellStanding::breaks &&
+      !frontier.undecided) {
     result.headline = formatted("no frontier: both {} and {} break it", range.text(range.low),
                                 range.text(range.high));
     const bool is_violated = lowest.totals.violated > 0 && highest.totals.violated > 0;
@@ -287,8 +282,8 @@ CommandSpec frontier_spec() {
       "PATH is written as for --set. LOW and HIGH are durations, percentages, rates such as\n"
       "40/s, or whole numbers. Either end may be the one that breaks. A value holds if every\n"
       "seed does, and then three times as many fresh seeds. The answer is as precise as the runs\n"
-      "allow. The exit code is 2 if an undecided value leaves the answer open, and 1 or 3 if both\n"
-      "ends break. `ballast describe metrics` lists the metrics.",
+      "allow. The exit code is 2 if an undecided value leaves the answer open, and 1 or 3 if no\n"
+      "value is found that holds. `ballast describe metrics` lists the metrics.",
       with_study_options(
           {file_option,
            {"--vary", "PATH=LOW:HIGH", "The setting to vary, and its range", Occurs::once},
