@@ -164,6 +164,10 @@ Traits BalancerConfig::traits() const {
   return traits;
 }
 
+Duration BalancerConfig::wait_before_retry() const {
+  return retries > 0 && per_try_timeout > Duration{} ? per_try_timeout : Duration::max();
+}
+
 std::vector<TimeoutOption> BalancerConfig::timeouts(const Peers&) const {
   const Wide rounds_ns = std::min(static_cast<Wide>(probe_interval.ns) * probe_failures,
                                   static_cast<Wide>(Duration::max().ns));
@@ -406,6 +410,14 @@ std::vector<Callee> EndpointConfig::callees() const {
   for (const CallOptions& call : calls)
     all.push_back({call.to, call.count, call.probability, call.optional});
   return all;
+}
+
+Duration EndpointConfig::wait_before_retry() const {
+  Duration shortest = Duration::max();
+  for (const CallOptions& call : calls) {
+    if (call.retries > 0) shortest = std::min(shortest, call.attempt_timeout());
+  }
+  return shortest;
 }
 
 std::vector<TimeoutOption> EndpointConfig::timeouts(const Peers& peers) const {

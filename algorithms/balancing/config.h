@@ -156,6 +156,7 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
   std::unique_ptr<Process> sidecar(NodeId server) const override;
   void notes(const Peers& peers, Notes notes) const override;
   std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
+  Duration wait_before_retry() const override;
 
   static constexpr std::string_view name = "balancer";
   static constexpr Applies with_attempts{[](auto& c) { return c.retries > 0 || c.hedge; },

@@ -147,6 +147,7 @@ struct EndpointConfig : AlgorithmConfig {
   // This leaves out the time for which workers wait for calls.
   std::uint64_t capacity() const override;
   std::uint64_t rarity_of_long_jobs() const override;
+  Duration wait_before_retry() const override;
   void begin_settled() override { begins_settled = true; }
   StartUp start_up() const override;
   // Returns the service time at speed 1 of a request with this Command::work. `redrawn` is the

@@ -110,6 +110,7 @@ struct RunMetrics {
   std::uint32_t spared_leader_group_size = 0;
   std::map<std::string, Requests> selected = {};  // The key is a Metric::selection().
   Steadiness steadiness = {};  // This is set if the requests are meant to show the steady state.
+  std::vector<SteadinessMeter> tier_waits = {};  // Each asked metric of a tier has one.
 
   const Requests& requests_of(const Metric& metric) const;
   MetricValue value(const Metric& metric) const;

@@ -108,7 +108,7 @@ ResultCell estimate_cell(MetricUnit unit, const MetricEstimate& estimate) {
   if (!estimate.is_settled) {
     cell.text = estimate.low ? ">=" + low.text : number + "?";
     cell.caveat =
-        ">= and ?: the runs have not reached a steady state, so a figure is at best a lower limit";
+        ">= and ?: the runs have not reached a steady state, so the figure may still move";
     return cell;
   }
   if (estimate.limited_runs > 0) {

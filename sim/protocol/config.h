@@ -204,6 +204,8 @@ class AlgorithmConfig {
   virtual std::uint64_t capacity() const { return 0; }
   // Returns rarity_of_tail() for the times that the jobs take. A shorter run has not settled.
   virtual std::uint64_t rarity_of_long_jobs() const { return 1; }
+  // The shortest wait after which a node repeats a request that it has passed on.
+  virtual Duration wait_before_retry() const { return Duration::max(); }
   // Shrinks the reserves with which a node begins, such as a full bucket of tokens. A curve asks
   // for this, because its short runs would take such a reserve for capacity.
   virtual void shrink_reserves() {}

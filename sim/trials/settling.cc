@@ -20,6 +20,8 @@ constexpr std::uint64_t max_total_events = 400'000'000;
 // A pilot with few independent requests may seem settled by chance. While it is cheap, it grows.
 constexpr std::uint64_t sure_requests = 512;
 constexpr std::uint64_t cheap_run_events = 100'000;
+// A pilot that looks for a retry storm grows until its runs have so many events.
+constexpr std::uint64_t storm_run_events = 500'000;
 constexpr std::uint64_t max_backlog = 50'000;
 
 std::size_t bounds_on_usual_duration(const Scenario& s) {
@@ -75,9 +77,16 @@ struct Pilot {
     return std::ranges::any_of(cell.scenario.asked_metrics, [&](const Metric& each) {
       const std::optional<Ratio> share = percentile_of(each.figure());
       if (!share) return false;
-      const std::uint64_t count = totals.metrics.requests.count() / pilot_runs;
-      return count - share->of(count) < least_requests_above;
+      const std::uint64_t count = totals.metrics.requests_of(each).count() / pilot_runs;
+      const bool may_gain = selection_of(each.selection(), cell.scenario).span.to == Time::max() &&
+                            (count > 0 || events() <= cheap_run_events);
+      return may_gain && count - share->of(count) < least_requests_above;
     });
+  }
+
+  bool may_collapse() const {
+    return events() <= storm_run_events &&
+           has_rare_retries(cell.scenario, totals.metrics.requests.answered);
   }
 
   bool should_grow(std::uint64_t max_events) const {
@@ -89,7 +98,8 @@ struct Pilot {
                          totals.metrics.steadiness.independent_of(sure_requests) == sure_requests;
     // A request may take longer than the whole run so far.
     const bool may_succeed = totals.ok_operations > 0 || length < cell.scenario.workload->timeout;
-    return (level() < Steadiness::Level::well_settled || !is_sure || lacks_tail()) &&
+    return (level() < Steadiness::Level::well_settled || !is_sure || lacks_tail() ||
+            may_collapse()) &&
            !is_cut_short && may_succeed && events() <= max_events / least_factor &&
            totals.open_operations <= max_backlog * pilot_runs && length < max_steady_length;
   }
@@ -100,10 +110,12 @@ void run_pilots(const std::vector<Pilot*>& pilots, Duration length, Trials& tria
   for (Pilot* each : pilots) {
     set_length(each->cell, each->length = length);
     const auto run = [&cell = each->cell](RunPlace place) {
-      return run_variant(cell, {.judges = false}, place, {}).row;
+      return run_variant(cell, {.metrics = cell.scenario.asked_metrics, .judges = false}, place, {})
+          .row;
     };
-    orders.push_back({digest(formatted("pilot {} {}", each->cell.spec.digest, length)), run,
-                      SeedList::parse(pilot_seeds)});
+    const std::string asked = joined(names_of_metrics(each->cell.scenario.asked_metrics));
+    orders.push_back({digest(formatted("pilot {} {} {}", each->cell.spec.digest, length, asked)),
+                      run, SeedList::parse(pilot_seeds)});
   }
   const std::vector<MeasuredCell> cells = trials.measure(std::move(orders));
   throw_if_cancelled();

@@ -17,9 +17,8 @@ using Gaps = std::vector<std::pair<Duration, bool>>;  // Each says whether it is
 std::optional<Duration> cycle_with_faults(const Scenario& scenario, Gaps gaps) {
   if (!scenario.open_keys.duration || scenario.until || !scenario.workload) return std::nullopt;
   for (const Fault& fault : scenario.faults) {
-    const bool ends = fault.lasts || fault.random_duration || fault.until ||
-                      own_duration(fault.action) || !has_duration(fault.action);
-    if (fault.when || fault.after || ends != fault.every.has_value()) return std::nullopt;
+    if (fault.when || fault.after || stands_for_good(fault) == fault.every.has_value())
+      return std::nullopt;
     if (fault.every) gaps.emplace_back(median_of(*fault.every), is_constant(*fault.every));
     const Duration latest = fault.every ? gaps.back().first : scenario.workload->earliest_start();
     if (fault.at - Time{} > latest) return std::nullopt;
@@ -90,6 +89,11 @@ std::uint64_t shortfall_of_cycles(const Scenario& scenario, Duration window) {
 
 }  // namespace
 
+bool stands_for_good(const Fault& fault) {
+  return !fault.lasts && !fault.random_duration && !fault.until && !own_duration(fault.action) &&
+         has_duration(fault.action);
+}
+
 std::optional<Duration> cycle_of_faults(const Scenario& scenario) {
   return cycle_with_faults(scenario, {});
 }
@@ -122,9 +126,31 @@ std::uint64_t shortfall_of(const Scenario& scenario, Duration window, std::uint6
   return std::max(shortfall_of_cycles(scenario, window), needed / (requests + 1) + 1);
 }
 
+bool has_rare_retries(const Scenario& scenario, const Histogram& latencies) {
+  constexpr std::uint64_t many_retries = 1000;
+  const Workload& workload = *scenario.workload;
+  const bool clients_retry =
+      !workload.has_retries_off() && (workload.attempts > 1 || !workload.draws_only_jobs());
+  Duration wait = clients_retry ? *workload.retry_after : Duration::max();
+  for (const AlgorithmConfig* each : all_options_of(scenario))
+    wait = std::min(wait, each->wait_before_retry());
+  return scenario.faults.empty() && latencies.quantile({1, 2}) < wait / 4 &&
+         latencies.max() > wait / 2 &&
+         latencies.count() - latencies.count_up_to(wait) < many_retries;
+}
+
 void doubt_window(const Scenario& scenario, Duration window, RunMetrics& metrics) {
   const Requests& requests = metrics.requests;
-  if (shortfall_of(scenario, window, requests.count()) > 1) metrics.steadiness.brief_runs = 1;
+  for (const SteadinessMeter& waits : metrics.tier_waits) {
+    const Steadiness tier = waits.of_window(window, /*has_stuck_request=*/false);
+    const std::uint64_t is_brief = metrics.steadiness.brief_runs | tier.brief_runs;
+    metrics.steadiness =
+        std::ranges::max(metrics.steadiness, tier, {}, &Steadiness::long_batch_variance);
+    metrics.steadiness.brief_runs = is_brief;
+  }
+  const bool outlasts_warmup = requests.answered.quantile({1, 2}) > window / window_per_warmup;
+  if (outlasts_warmup || shortfall_of(scenario, window, requests.count()) > 1)
+    metrics.steadiness.brief_runs = 1;
   if (shortfall_of_cycles(scenario, window) > 1) metrics.steadiness.falling_runs = 1;
   metrics.steadiness.collapsed_runs = 10 * requests.failed > 9 * requests.count();
 }

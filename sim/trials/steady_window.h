@@ -12,6 +12,7 @@ namespace ballast {
 
 inline constexpr Duration max_steady_length = 3600_s * 24 * 30;
 
+bool stands_for_good(const Fault& fault);
 // Returns the time after which the faults repeat themselves, or 0 if they never change. Returns
 // nothing if the user has set the duration, or if some fault is an incident.
 std::optional<Duration> cycle_of_faults(const Scenario& scenario);
@@ -25,7 +26,12 @@ Duration in_whole_cycles(Duration time, Duration cycle);
 // as many requests as bring one of the long jobs. Its warm-up must fill the caches.
 std::uint64_t shortfall_of(const Scenario& scenario, Duration window, std::uint64_t requests);
 
+// Whether queueing alone brings a few requests near the wait after which somebody repeats them.
+// Such retries may feed themselves, and only many of them show whether they do.
+bool has_rare_retries(const Scenario& scenario, const Histogram& latencies);
+
 // Counts the run in its Steadiness if it falls short, or if over 90 % of its requests have failed.
+// Of the clients and the tiers that were asked about, those whose waits vary most stand for it.
 void doubt_window(const Scenario& scenario, Duration window, RunMetrics& metrics);
 
 }  // namespace ballast

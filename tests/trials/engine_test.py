@@ -404,3 +404,66 @@ def test_the_gains_of_closed_loops_are_those_of_the_largest(folder):
 def test_the_timeout_at_which_requests_fail_is_tried_as_the_bottleneck(folder):
     save(folder, nodes={"web": {"algorithm": "endpoint", "config": {"max_wait": "30ms"}}})
     assert gains_of("--requests 2000")["max_wait"] > 50
+
+
+def behind_a_timeout(rate):
+    """The clients wait at most 20 ms, however long the queue of db is."""
+    web = {"service": "1ms", "concurrency": 1000,
+           "calls": [{"to": "db", "optional": True, "timeout": "20ms"}]}
+    return {"config": web, "workload": {"arrivals": {"poisson": rate}}, "db": QUEUE["nodes"]["web"]}
+
+
+def test_a_bound_on_a_tier_whose_queue_grows_does_not_hold(folder):
+    sweep_of(folder, options="--require db.p99<=20s", code=3, **behind_a_timeout("130/s"))
+
+
+def test_runs_grow_until_the_named_tier_has_settled(folder):
+    told = sweep_of(folder, options=f"--vary {RATE}=95/s --metrics db.p99",
+                    **behind_a_timeout("95/s"))
+    tail = told["values"][0]["db.p99_ns"]
+    assert tail["low"] < 4.605e9 / (100 - 95) < tail["high"]
+
+
+def test_runs_grow_until_a_selection_has_its_tail(folder):
+    save(folder, nodes={"kv": {"algorithm": "raft"}},
+         workload={"operations": {"read": 99, "write": 1}, "arrivals": {"poisson": "100/s"}})
+    told = answer(f"sweep s.json --profile none --seeds 1..3 --vary {RATE}=100/s "
+                  "--metrics p90{operation:write}")
+    assert int(told["values"][0]["span"].split("..")[1].removesuffix("s")) > 100
+
+
+def test_runs_grow_until_rare_retries_have_shown_whether_they_feed_themselves(folder):
+    retries = {"arrivals": {"poisson": "66/s"}, "timeout": "750ms", "retry_after": "250ms",
+               "attempts": 3}
+    sweep_of(folder, QUEUE["nodes"]["web"]["config"], retries, "--require failed<=1%", code=3)
+
+
+def test_a_curve_looks_between_loads_that_miss_different_bounds(folder):
+    save(folder)
+    line, = answer("curve s.json --objective p99=80ms --require throughput>=30 --no-plot "
+                   "--no-bottleneck")["lines"]
+    assert 30 <= line["within_objective"] <= 100 - 4.605 / 0.08
+
+
+def test_a_frontier_looks_between_ends_that_miss_different_bounds(folder):
+    save(folder, nodes={"web": {"algorithm": "endpoint", "config": {"service": "1ms"}}},
+         workload={"arrivals": {"periodic": "10/s"}})
+    told = answer("frontier s.json --vary service=1ms:50ms --require p99<=20ms "
+                  "--require p50>=10ms --seeds 1..3")
+    assert told["holds_at"].startswith("13")
+
+
+def test_the_gaps_between_healthy_answers_deny_no_win(folder):
+    save(folder, nodes={"web": {"algorithm": "endpoint", "config": {"service": "500ms"}}},
+         workload={"arrivals": {"poisson": "20/s"}})
+    told = answer("compare s.json --vary concurrency=12,100 --metrics p99 --seeds 1..30")
+    assert told["winner"] == "100"
+
+
+@pytest.mark.parametrize("span", [{"stop": "2s"}, {"measure_from": "8s"}], ids=str)
+def test_files_that_measure_different_spans_get_a_warning(folder, span):
+    save(folder)
+    save(folder, name="t.json", workload=QUEUE["workload"] | span)
+    told = answer("compare s.json t.json --metrics mean")
+    require_note(told, "files_differ")
+    assert told["same_jobs"] == ("stop" not in span)

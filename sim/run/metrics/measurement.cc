@@ -142,6 +142,8 @@ Report Measurement::measure(bool later_phases) {
   for (const auto& [metric, description, listener] : metrics_) {
     if (description.covers_later_phases != later_phases) continue;
     values_.set(metric.name, listener ? listener->value(run) : description.value(run, metric));
+    if (const auto waits = listener ? listener->waits(run) : std::nullopt)
+      tier_waits_.push_back(*waits);
     if (description.is_of_leaders)
       report.add(report_hidden_leaders(run, run.service, description.info));
   }
@@ -164,6 +166,7 @@ RunMetrics Measurement::run_metrics(MetricValues values) const {
   RunMetrics metrics{{}, std::move(values), spared_leader_group_size_};
   if (run_.scenario.has_template()) return metrics;
   metrics.requests = requests_->measured().requests();
+  metrics.tier_waits = tier_waits_;
   for (const Metric& each : run_.scenario.asked_metrics) {
     if (each.is_pooled() && !each.selection().empty())
       metrics.selected[each.selection()] = requests_->of(each).requests();

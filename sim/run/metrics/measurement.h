@@ -63,6 +63,7 @@ class Measurement final : private RunListener {
   std::uint32_t spared_leader_group_size_ = 0;
   bool is_cut_short_ = false;  // The duration has not come to its end.
   MetricValues values_;
+  std::vector<SteadinessMeter> tier_waits_;
   // Has an element for each bound, which is set if the metric has followed a copy of the run.
   std::vector<std::optional<MetricValue>> followed_;
 };

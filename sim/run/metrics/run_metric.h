@@ -35,6 +35,8 @@ class ListeningMetric : public RunListener {
   ListeningMetric(const RunView& run, const Metric& metric) : run_(run), metric_(metric) {}
 
   virtual MetricValue value(const MeasuredRun& run) const = 0;
+  // The waits that must have settled for this metric, beside those of the clients.
+  virtual std::optional<SteadinessMeter> waits(const MeasuredRun&) const { return std::nullopt; }
 
  protected:
   const RunView run_;

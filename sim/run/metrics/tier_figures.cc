@@ -68,12 +68,21 @@ struct OfTier final : MetricOfTiers {
   using MetricOfTiers::MetricOfTiers;
 
   MetricValue value(const MeasuredRun& run) const override {
-    const std::string group(metric_.figure().substr(0, metric_.figure().rfind('.')));
-    const std::vector<TierReport> tiers = tiers_of(run);
-    const auto tier = std::ranges::find(tiers, group, &TierReport::group);
-    if (tier != tiers.end()) return Figure(*tier, run);
+    if (const std::optional<TierReport> tier = tier_of(run)) return Figure(*tier, run);
     return MetricValue{}.because(
-        "no_such_tier", formatted("no request of the workload leads to {}", in_quotes(group)));
+        "no_such_tier", formatted("no request of the workload leads to {}", in_quotes(group())));
+  }
+  std::optional<SteadinessMeter> waits(const MeasuredRun& run) const override {
+    const std::optional<TierReport> tier = tier_of(run);
+    return tier && tier->answers ? std::optional(tier->waits) : std::nullopt;
+  }
+
+ private:
+  std::string_view group() const { return metric_.figure().substr(0, metric_.figure().rfind('.')); }
+  std::optional<TierReport> tier_of(const MeasuredRun& run) const {
+    const std::vector<TierReport> tiers = tiers_of(run);
+    const auto tier = std::ranges::find(tiers, group(), &TierReport::group);
+    return tier == tiers.end() ? std::nullopt : std::optional(*tier);
   }
 };
 

@@ -153,6 +153,7 @@ void TierMeter::see_answer_sent(Tier& tier, const Occurrence& seen, const World&
   if (arrivals->empty()) tier.unanswered.take(answer.request);
   // A redirect to the leader ends nothing: the attempt that follows it counts.
   if (answer.response.outcome == Outcome::redirect && answer.response.leader) return;
+  tier.report.waits.add(latency);
   const bool is_ok = answer.response.outcome == Outcome::ok;
   const bool is_degraded = is_ok && answer.header.failure;
   if (!selection_.has_outcome(is_ok ? RequestFailure{} : answer.failure(seen.node), is_degraded))

@@ -33,6 +33,7 @@ struct TierReport {
   // Holds how long each attempt had waited that had no answer at the end, even if it had not
   // reached the tier's process yet.
   Histogram unanswered;
+  SteadinessMeter waits;
   std::vector<TierInterval> intervals;  // They cover the duration without gaps.
 
   // Returns the attempts for each different request.
