@@ -417,6 +417,12 @@ def test_a_bound_on_a_tier_whose_queue_grows_does_not_hold(folder):
     sweep_of(folder, options="--require db.p99<=20s", code=3, **behind_a_timeout("130/s"))
 
 
+def test_a_tier_that_no_request_reaches_has_nothing_to_settle(folder):
+    web = {"service": "1ms", "cache": {"keys": 10}, "calls": [{"to": "db"}]}
+    sweep_of(folder, web, {"arrivals": {"poisson": "50/s"}, "keys": 10},
+             "--require db.offered_load<=1", db=QUEUE["nodes"]["web"])
+
+
 def test_runs_grow_until_the_named_tier_has_settled(folder):
     told = sweep_of(folder, options=f"--vary {RATE}=95/s --metrics db.p99",
                     **behind_a_timeout("95/s"))

@@ -74,7 +74,9 @@ struct OfTier final : MetricOfTiers {
   }
   std::optional<SteadinessMeter> waits(const MeasuredRun& run) const override {
     const std::optional<TierReport> tier = tier_of(run);
-    return tier && tier->answers ? std::optional(tier->waits) : std::nullopt;
+    const bool may_drift =
+        tier && tier->answers && tier->whole().attempts > 0 && selection_.span.to == Time::max();
+    return may_drift ? std::optional(tier->waits) : std::nullopt;
   }
 
  private:
