@@ -189,13 +189,13 @@ class ComparisonReport {
   }
 
   // A healthy service also has gaps between its answers. So an outage counts as longer only if it
-  // is so by more than the slow successes of either variant take.
+  // is so by more than a usual request takes.
   bool is_mere_rhythm(const MetricComparison& compared, std::size_t a, std::size_t b) const {
     if (!compared.metric.is_guardrail || compared.metric.unit != MetricUnit::duration) return false;
-    const auto slow = [&](std::size_t v) {
-      return WideSigned{all_.variants[v].metrics.requests.answered.quantile({99, 100}).ns};
+    const auto median = [&](std::size_t v) {
+      return WideSigned{all_.variants[v].metrics.requests.answered.quantile({1, 2}).ns};
     };
-    return compared.values[a].value - compared.values[b].value < std::min(slow(a), slow(b))
+    return compared.values[a].value - compared.values[b].value < std::min(median(a), median(b))
                                                                      << fine_bits;
   }
 
