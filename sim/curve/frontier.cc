@@ -15,6 +15,7 @@ namespace {
 // The search step is the largest power of ten that leaves at least this many steps in the range.
 constexpr std::int64_t lattice = 500;
 constexpr std::int64_t samples_beyond = 4;
+constexpr int max_probes_between = 12;  // Bounds that break by chance differ at every value.
 
 // Returns the nearest multiple of `unit` from `value` on, upwards for a direction of 1 and
 // downwards for -1.
@@ -113,11 +114,11 @@ class FrontierSearch final : private Boundary {
   }
 
   void look_between_ends() {
-    while (!found_.holds_between) {
+    for (int probes = 0; probes < max_probes_between && !found_.holds_between; ++probes) {
       std::map<Rung, MissedBounds> missed;
       for (const auto& [value, each] : found_.values)
         missed[from_safe_end(index_of(value))].insert_range(std::views::keys(each.broken_claims()));
-      const std::optional<Rung> between = between_opposite_misses(missed);
+      const std::optional<Rung> between = between_different_misses(missed);
       if (!between) return;
       if (is_confirmed(value_at(*between))) found_.holds_between = value_at(*between);
     }

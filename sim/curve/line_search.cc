@@ -297,7 +297,7 @@ class ObjectiveSearch final : public LoadBoundary {
     std::map<Rung, MissedBounds> missed;
     for (const auto& [load, each] : cells_.measured())
       missed[rung_of(load.milli)] = each.point.missed;
-    if (const std::optional<Rung> between = between_opposite_misses(missed))
+    if (const std::optional<Rung> between = between_different_misses(missed))
       return want({*between}, LoadCells::few_runs);
     return has_hope() && look_lower();
   }

@@ -22,13 +22,16 @@ Bracket bracket_of(const RungAnswers& answers) {
   return known;
 }
 
-std::optional<Rung> between_opposite_misses(const std::map<Rung, MissedBounds>& missed) {
+std::optional<Rung> between_different_misses(const std::map<Rung, MissedBounds>& missed) {
+  std::optional<Rung> middle;
+  Rung widest = 1;
   for (const auto& [low, high] : missed | std::views::pairwise) {
-    if (high.first - low.first > 1 && !low.second.empty() && !high.second.empty() &&
-        std::ranges::find_first_of(low.second, high.second) == low.second.end())
-      return low.first + (high.first - low.first) / 2;
+    const Rung gap = high.first - low.first;
+    if (gap <= widest || low.second == high.second) continue;
+    widest = gap;
+    middle = low.first + gap / 2;
   }
-  return std::nullopt;
+  return middle;
 }
 
 bool Boundary::narrow() {

@@ -51,9 +51,10 @@ struct Bracket {
 Bracket bracket_of(const RungAnswers& answers);
 
 // One bound may need a high rung, and another a low one. So if two neighbours among the measured
-// rungs miss no common bound, all bounds may be met between them. Returns the middle of such a gap.
+// rungs miss different bounds, all may be met between them. Returns the middle of the widest such
+// gap.
 using MissedBounds = std::set<std::string>;
-std::optional<Rung> between_opposite_misses(const std::map<Rung, MissedBounds>& missed);
+std::optional<Rung> between_different_misses(const std::map<Rung, MissedBounds>& missed);
 
 class Boundary {
  public:
