@@ -85,7 +85,7 @@ struct Pilot {
   }
 
   bool may_collapse() const {
-    return events() <= storm_run_events &&
+    return events() <= storm_run_events && totals.dropped_messages == 0 &&
            has_rare_retries(cell.scenario, totals.metrics.requests.answered);
   }
 

@@ -143,10 +143,9 @@ void doubt_window(const Scenario& scenario, Duration window, RunMetrics& metrics
   const Requests& requests = metrics.requests;
   for (const SteadinessMeter& waits : metrics.tier_waits) {
     const Steadiness tier = waits.of_window(window, /*has_stuck_request=*/false);
-    const std::uint64_t is_brief = metrics.steadiness.brief_runs | tier.brief_runs;
-    metrics.steadiness =
-        std::ranges::max(metrics.steadiness, tier, {}, &Steadiness::long_batch_variance);
-    metrics.steadiness.brief_runs = is_brief;
+    metrics.steadiness = std::ranges::min(metrics.steadiness, tier, {}, [](const Steadiness& each) {
+      return std::pair(each.level(), ~each.long_batch_variance);
+    });
   }
   const bool outlasts_warmup = requests.answered.quantile({1, 2}) > window / window_per_warmup;
   if (outlasts_warmup || shortfall_of(scenario, window, requests.count()) > 1)

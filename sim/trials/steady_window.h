@@ -31,7 +31,7 @@ std::uint64_t shortfall_of(const Scenario& scenario, Duration window, std::uint6
 bool has_rare_retries(const Scenario& scenario, const Histogram& latencies);
 
 // Counts the run in its Steadiness if it falls short, or if over 90 % of its requests have failed.
-// Of the clients and the tiers that were asked about, those whose waits vary most stand for it.
+// Of the clients and the tiers that were asked about, the least settled stand for it.
 void doubt_window(const Scenario& scenario, Duration window, RunMetrics& metrics);
 
 }  // namespace ballast

@@ -423,6 +423,19 @@ def test_a_tier_that_no_request_reaches_has_nothing_to_settle(folder):
              "--require db.offered_load<=1", db=QUEUE["nodes"]["web"])
 
 
+def test_a_tier_that_few_requests_reach_leaves_no_bound_on_its_load_open(folder):
+    web = {"service": "10us", "calls": [{"to": "db", "probability": 0.00005}]}
+    sweep_of(folder, web, {"arrivals": {"poisson": "8000/s"}}, "--require db.offered_load<=50",
+             db={"algorithm": "endpoint", "config": {"service": "20us"}})
+
+
+def test_noisy_clients_do_not_hide_a_tier_that_drifts(folder):
+    web = {"service": {"exponential": "20ms"}, "concurrency": 1000,
+           "calls": [{"to": "db", "optional": True, "timeout": "5ms"}]}
+    sweep_of(folder, web, {"arrivals": {"periodic": "101/s"}}, "--require db.p99<=2s", code=3,
+             db={"algorithm": "endpoint", "config": {"service": "500ms", "concurrency": 50}})
+
+
 def test_runs_grow_until_the_named_tier_has_settled(folder):
     told = sweep_of(folder, options=f"--vary {RATE}=95/s --metrics db.p99",
                     **behind_a_timeout("95/s"))
@@ -457,6 +470,21 @@ def test_a_frontier_looks_between_ends_that_miss_different_bounds(folder):
     told = answer("frontier s.json --vary service=1ms:50ms --require p99<=20ms "
                   "--require p50>=10ms --seeds 1..3")
     assert told["holds_at"].startswith("13")
+
+
+def test_a_frontier_looks_below_an_overload_that_misses_all_bounds(folder):
+    save(folder, workload={"arrivals": {"poisson": "50/s"}})
+    told = answer(f"frontier s.json --vary {RATE}=10/s:200/s --require p99<=300ms "
+                  "--require throughput>=30 --seeds 1..2")
+    assert 30 < float(told["holds_at"].removesuffix("/s")) < 100 - 4.605 / 0.3
+
+
+def test_an_outage_denies_a_win_although_requests_wait_it_out(folder):
+    for name, service, pause in ("a.json", "10ms", "5s"), ("b.json", "8ms", "9s"):
+        web = {"algorithm": "endpoint", "config": {"service": service, "concurrency": 1000}}
+        save(folder, name=name, nodes={"web": web}, duration="60s",
+             faults=[{"at": "10s", "for": pause, "pause": "web"}])
+    assert answer("compare a.json b.json --metrics p50")["winner"] is None
 
 
 def test_the_gaps_between_healthy_answers_deny_no_win(folder):

@@ -74,9 +74,12 @@ struct OfTier final : MetricOfTiers {
   }
   std::optional<SteadinessMeter> waits(const MeasuredRun& run) const override {
     const std::optional<TierReport> tier = tier_of(run);
-    const bool may_drift =
-        tier && tier->answers && tier->whole().attempts > 0 && selection_.span.to == Time::max();
-    return may_drift ? std::optional(tier->waits) : std::nullopt;
+    if (!tier || selection_.span.to != Time::max()) return std::nullopt;
+    // A few attempts cannot show a drift. That leaves their latency open, but not their rate.
+    const std::uint64_t least_attempts = metric_.unit == MetricUnit::duration ? 1 : 256;
+    if (!tier->answers || tier->ended.count() + tier->unanswered.count() < least_attempts)
+      return std::nullopt;
+    return tier->waits;
   }
 
  private:
