@@ -110,15 +110,19 @@ def request_metrics(requests, endings, tags, workload, start, end):
     if "outcome" in tags:
         del metrics["failed"]
         return metrics
-    own = [dataclasses.replace(each, start=max(each.start, first)) for each in requests
-           if is_selected(each, tags) or waits_at_start(each, tags, workload)]
-    others = [dataclasses.replace(each, start=each.end) for each in requests
-              if each.outcome == "ok" and has_tags(each, tags) and not is_selected(each, tags)]
     return metrics | {
-        "longest_outage_ns": longest_outage(own + others, end) if own else None,
         "last_failure_ns": max((min(each.end, end) for each in chosen if each.outcome != "ok"),
                                default=0)
         if any(is_selected(each, tags) for each in requests) else None}
+
+
+def selected_outage(requests, tags, workload, moments):
+    own = [dataclasses.replace(each, start=max(each.start, span_of(tags)[0])) for each in requests
+           if is_selected(each, tags) or waits_at_start(each, tags, workload)]
+    others = [dataclasses.replace(each, start=each.end) for each in requests
+              if each.outcome == "ok" and has_tags(each, tags) and not is_selected(each, tags)]
+    return max(outages(own + others, *moments)) if any(
+        each.start <= moments[0] for each in own) else None
 
 
 def with_selection(key, tags):
@@ -178,9 +182,14 @@ def outage_before(moment, requests):
     return downtime, last
 
 
-def longest_outage(requests, end):
-    ends = [end, *(each.end for each in requests if each.outcome == "ok")]
-    return max(outage_before(moment, requests)[0] for moment in ends)
+def outages(requests, end, horizon):
+    """Returns each downtime. The last is followed beyond the end, at most up to the horizon."""
+    successes = sorted(each.end for each in requests if each.outcome == "ok")
+    last = min([horizon, *(time for time in successes if time > end)])
+    if not outage_before(end, requests)[0]:
+        last = end
+    return [outage_before(moment, requests)[0]
+            for moment in [*(time for time in successes if time <= end), last]]
 
 
 def down_since(moment, requests):
@@ -290,12 +299,8 @@ def longest_stretch(periods):
     return max((end - start for end, start in starts.items()), default=None)
 
 
-def failover_time(failovers, writes, trace, end):
-    first_election = min(each["time"] for each in trace if each.get("name") == "elected")
-    before = max(0, first_election - writes[0].start) if writes else 0
-    successes = sorted(each.end for each in writes if each.outcome == "ok")
-    first, *later = (outage_before(moment, writes)[0] for moment in [*successes, end])
-    return max(longest_stretch(failovers) or 0, first - before, *later)
+def failover_time(failovers, writes, moments):
+    return max(longest_stretch(failovers) or 0, *outages(writes, *moments))
 
 
 @pytest.mark.parametrize("number", everyday.NUMBERS[:12])
@@ -337,17 +342,33 @@ def test_each_metric_follows_from_the_result_files(number):
     failovers = list(leaders.failovers(trace, end, [requests, writes]))
     longer = everyday.run(scenario | {"duration": f"{end + nanoseconds(workload['timeout'])}ns"},
                           trace="facts")
-    endings = read_requests(trace, longer["time"])[:len(requests)]
+    later = read_requests(trace, longer["time"])
+    endings = later[:len(requests)]
+    later_writes = [each for each in later if each.call["f"] not in ("read", "work")]
+    chance = random.Random(number)
+    selections = [{}, *(draw_selection(chance, requests) for _ in range(3))]
+    outage_names = [with_selection("longest_outage", tags) for tags in selections
+                    if tags and "outcome" not in tags]
+    limits = everyday.run(scenario, "none", "--metrics",
+                          ",".join(["write_outage", *outage_names])).get("lower_limits", [])
+
+    def moments(name):
+        """A lower limit is the downtime until the end of the run."""
+        return end, end if name + "_ns" in limits else max([end, *(each.end for each in endings)])
+
     expected = {
-        "write_outage_ns": longest_outage(writes, end) if writes else None,
-        "failover_time_ns": failover_time(failovers, writes or requests, trace, end)
+        "write_outage_ns": max(outages(later_writes, *moments("write_outage"))) if writes else None,
+        "failover_time_ns": failover_time(failovers, later_writes if writes else later,
+                                          moments("write_outage" if writes else "longest_outage"))
         if leaders.elections else None,
         "catch_up_time_ns": catch_up_time(trace, summary, leaders.members, scenario["nodes"]["db"]),
         "elections": leaders.elections if leaders.elections or leaders.candidacies else None,
         "messages_per_operation": pytest.approx(messages / successes) if successes else None}
-    chance = random.Random(number)
-    for tags in {}, *(draw_selection(chance, requests) for _ in range(3)):
+    for tags in selections:
         metrics = request_metrics(requests, endings, tags, workload, start, end)
+        if "outcome" not in tags:
+            metrics["longest_outage_ns"] = selected_outage(
+                later, tags, workload, moments(with_selection("longest_outage", tags)))
         if workload["latency_limit"]:
             metrics["availability"] = availability(requests, endings, tags, workload, trace, end)
         expected |= {with_selection(key, tags): value for key, value in metrics.items()}
