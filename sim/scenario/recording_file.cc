@@ -27,7 +27,7 @@ LogParserFactory& log_parser() {
   return factory;
 }
 
-constexpr std::string_view roles[] = {"at", "service", "key", "server"};
+constexpr std::string_view roles[] = {"at", "service", "key", "server", "totals"};
 
 constexpr std::string_view log_format_advice =
     "; in nginx's log_format, append $request_time $upstream_response_time $upstream_addr $msec to "

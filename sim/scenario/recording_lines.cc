@@ -97,15 +97,19 @@ void RecordingLines::allow_roles(std::span<const std::string_view> roles) {
   }
 }
 
-std::string RecordingLines::advice_to_name(const std::string& words) const {
-  if (!first_rows_) first_rows_ = read_first_rows();
+std::string RecordingLines::name_with(const std::string& words) const {
   std::string named_before;
   for (const auto& [role, column, unit] : columns_) {
     if (!(',' + words).contains(',' + role + '='))
       named_before += formatted("{}={}{}{},", role, column, unit.empty() ? "" : ":", unit);
   }
+  return name_ + "#" + named_before + words;
+}
+
+std::string RecordingLines::advice_to_name(const std::string& words) const {
+  if (!first_rows_) first_rows_ = read_first_rows();
   return formatted("name the file as {}, with one of the units s, ms, us and ns{}",
-                   in_quotes(name_ + "#" + named_before + words), *first_rows_);
+                   in_quotes(name_with(words)), *first_rows_);
 }
 
 std::string RecordingLines::read_first_rows() const {

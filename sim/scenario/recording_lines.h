@@ -49,9 +49,9 @@ class RecordingLines final : public RecordingFile {
   void allow_roles(std::span<const std::string_view> roles);
   // Whether the user has named a column, and not only a unit.
   bool has_named_columns() const;
-  // Returns the advice to append `words`, such as "service=took:ms", to the name of the file.
-  // It keeps the other columns that the user has named, and ends with the first rows, so that the
-  // user can choose the words.
+  // Returns the file's name with `words`, such as "service=took:ms", and the user's other words.
+  std::string name_with(const std::string& words) const;
+  // Returns the advice to use that name. It ends with the first rows, so that the user can choose.
   std::string advice_to_name(const std::string& words) const;
 
   // Why the file could not be read to its end, or empty.

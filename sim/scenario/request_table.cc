@@ -78,26 +78,6 @@ bool names_summary(std::string_view cell) {
   return std::ranges::contains(names, lower(cell));
 }
 
-// Finds a row that sums up others by its label, in any column that has no times. A key or an
-// operation may be called "count" too, but then several rows have that name.
-class SummaryRows {
- public:
-  void see(const Table& table, std::size_t column) {
-    const std::string_view cell = table.cell(column);
-    if (!names_summary(cell)) return;
-    const auto [label, is_new] = labels_.try_emplace(std::string(cell), table.at(column));
-    if (!is_new && cell != "Total" && cell != "Subtotal") label->second.reset();
-  }
-  std::optional<Position> found() const {
-    const auto first =
-        std::ranges::find_if(labels_, [](const auto& each) { return each.second.has_value(); });
-    return first == labels_.end() ? std::nullopt : first->second;
-  }
-
- private:
-  std::map<std::string, std::optional<Position>> labels_;
-};
-
 class RequestTable {
  public:
   RequestTable(RecordingLines& file, Table& table, const RequestFormat& format)
@@ -144,25 +124,21 @@ class RequestTable {
   TableOfRequests read_rows(const RequestSink& sink) {
     TableOfRequests result{.is_log = &format_ != &own_format};
     if (result.is_log) table_.read_as_log();
-    const auto is_at = [](const std::optional<Column>& column, std::size_t index) {
-      return column && column->index == index;
-    };
     for (std::size_t i = 0; i < table_.headings().size() && !result.is_log; ++i) {
       if (!is_at(at_, i) && !is_at(service_, i) && !is_at(key_, i) && !is_at(server_, i))
         file_.skip_column(table_.headings()[i]);
     }
     if (is_at(key_, 0)) table_.allow_hash_in_first_column();
-    const bool is_spreadsheet = !result.is_log && !table_.is_json();
-    SummaryRows summaries;
+    const NamedColumn* const totals = file_.named("totals");
+    bool may_have_totals =
+        !result.is_log && !table_.is_json() && (totals == nullptr || totals->column != "none");
     RepeatedWork repeated(table_);
     bool has_whole_seconds = false, has_fractions = false;
     while (table_.next()) {
       // k6 declares a metric in a row of its kind that has no values.
       const bool is_declaration = kind_ && cell(at_).empty() && cell(service_).empty();
       if (cell(kind_) != format_.kind_of_requests || is_declaration) continue;
-      for (std::size_t i = 0; i < table_.headings().size() && is_spreadsheet; ++i) {
-        if (!is_at(at_, i) && !is_at(service_, i)) summaries.see(table_, i);
-      }
+      if (may_have_totals && refuse_row_of_totals()) may_have_totals = false;
       const std::optional<LoggedRequest> each =
           is_other_line(result.is_log) ? std::nullopt : std::optional(request());
       if (!each || (result.is_log && repeated.includes(*each))) {
@@ -172,11 +148,6 @@ class RequestTable {
       if (each->response > Duration{})
         (each->response->ns % 1'000'000'000 == 0 ? has_whole_seconds : has_fractions) = true;
       sink(*each, result.is_log);
-    }
-    if (const std::optional<Position> summary = summaries.found()) {
-      file_.problems().add(ErrorCode::wrong_value, *summary,
-                           "the row seems to sum up others; delete it, or if it is a request, "
-                           "change this cell");
     }
     // Caddy's duration_format may choose a smaller unit, and the log does not say so.
     if (format_.unit == "s" && file_.named("service") == nullptr && has_whole_seconds &&
@@ -190,6 +161,9 @@ class RequestTable {
   }
 
  private:
+  static bool is_at(const std::optional<Column>& column, std::size_t index) {
+    return column && column->index == index;
+  }
   bool is_named(std::string_view role) const {
     return file_.named(role) != nullptr && !file_.named(role)->column.empty();
   }
@@ -200,6 +174,19 @@ class RequestTable {
   }
   std::string_view cell(const std::optional<Column>& column) const {
     return column ? table_.cell(column->index) : std::string_view();
+  }
+
+  // Only its label tells a row that sums up others from a request, and a key may be "count" too.
+  bool refuse_row_of_totals() {
+    for (std::size_t i = 0; i < table_.headings().size(); ++i) {
+      if (is_at(at_, i) || is_at(service_, i) || !names_summary(table_.cell(i))) continue;
+      file_.problems().add(ErrorCode::wrong_value, table_.at(i),
+                           "the row seems to sum up others; delete such rows, or if all rows are "
+                           "requests, name the file as " +
+                               in_quotes(file_.name_with("totals=none")));
+      return true;
+    }
+    return false;
   }
 
   // A program's log in JSON has other lines too, which lack the duration that the user has named.

@@ -161,7 +161,11 @@ def test_a_row_of_totals_is_no_request(folder):
                  "key,at,service\n/a,1s,20ms\n/a Total,1s,20ms\n/b,2s,20ms\n",
                  "at,service,note\n1s,20ms,\n2s,20ms,\n2s,20ms,Max\n"):
         assert [each["code"] for each in errors(folder, text)] == ["wrong_value"]
-    assert len(played(folder, "op,key,at,service\n" + "sum,Order Count,1s,2ms\n" * 2)) == 2
+    for label in ("Average", "Sum", "total", "Order Count"):
+        text = "url,at,service\n/a,1s,2ms\n" + f"{label},1s,2ms\n" * 2
+        [error] = errors(folder, text, "r.txt#key=url")
+        assert "r.txt#key=url,totals=none" in error["message"]
+        assert len(played(folder, text, "r.txt#key=url,totals=none")) == 3
 
 
 @pytest.mark.parametrize("whole", ["", ".0"])
