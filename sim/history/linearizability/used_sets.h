@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "sim/base/wide.h"
 #include "sim/history/linearizability/object.h"
 #include "sim/history/table.h"
 
@@ -58,9 +59,9 @@ class UsedSets {
   // Whether all of `small` is in `large`.
   bool within(UsedSet small, UsedSet large) const {
     if (small == large || small == empty) return true;
-    const Span a = spans_[small];
-    const Span b = spans_[large];
-    if (a.end - a.begin > b.end - b.begin) return false;
+    const Span& a = spans_[small];
+    const Span& b = spans_[large];
+    if ((a.signature & ~b.signature) != 0 || a.end - a.begin > b.end - b.begin) return false;
     std::uint32_t j = b.begin;
     for (std::uint32_t i = a.begin; i < a.end; ++i) {
       while (j < b.end && items_[j].kind < items_[i].kind) ++j;
@@ -81,6 +82,7 @@ class UsedSets {
     std::uint32_t begin = 0;
     std::uint32_t end = 0;
     std::uint64_t hash = 0;
+    Wide signature = 0;  // A subset has no other bits, which settles most calls of within().
   };
   struct Item {
     KindIndex kind;
@@ -94,6 +96,7 @@ class UsedSets {
       items_.resize(made.begin);
       return same;
     }
+    for (std::uint32_t i = made.begin; i < made.end; ++i) made.signature |= bits_of(items_[i]);
     const UsedSet fresh = spans_.add(made);
     buckets_[made.hash & (buckets_.size() - 1)].push_back(fresh);
     if (spans_.size() > buckets_.size() * 2) rehash();
@@ -102,6 +105,14 @@ class UsedSets {
 
   static std::uint64_t hash_of(Item item) {
     return mix(std::uint64_t{item.kind} << 32 | item.count);
+  }
+  // Each of the first few uses of a kind has a bit.
+  static Wide bits_of(Item item) {
+    constexpr std::uint32_t width = 8 * sizeof(Wide), marked_uses = 4, stride = 37;
+    Wide bits = 0;
+    for (std::uint32_t use = 0; use < std::min(item.count, marked_uses); ++use)
+      bits |= Wide{1} << (item.kind + use * stride) % width;
+    return bits;
   }
   UsedSet find(Span span) const {
     for (const UsedSet set : buckets_[span.hash & (buckets_.size() - 1)]) {
