@@ -42,24 +42,26 @@ class JobSource {
   virtual Time next_ready() const = 0;
 };
 
-// A file that a scenario names in place of a model's recorded requests, read line by line.
+// The columns of a published trace. A column may have any of its names, which are in lower case and
+// have "_" for a blank.
+struct TraceFormat {
+  std::vector<std::string_view> times;
+  std::string_view unit;  // Bare times have this one, unless the file is of the other kind.
+  bool is_json = false;   // The kinds are JSON Lines and CSV.
+  std::vector<std::vector<std::string_view>> others;
+  std::string_view optional = {};  // This column comes last, and may be missing.
+};
+
+// A file that a scenario names in place of a model's recorded requests.
 class RecordingFile {
  public:
-  // The current line, which is not blank; the first one at the start.
-  virtual std::string_view line() const = 0;
   virtual Position at() const = 0;
-  // Moves to the next line. Returns false at the end.
-  virtual bool next() = 0;
-  // The current line as JSON. Reports a line that is not.
-  virtual std::optional<Value> json() = 0;
   virtual Problems& problems() = 0;
-  // Tells the user, once, that a column is ignored.
-  virtual void skip_column(std::string_view name) = 0;
-  // If the current line is a header with all of these columns, this hands their cells in each later
-  // row to `take`, and returns true. A column may have any of its names, which are in lower case
-  // and have "_" for a blank. A cell is a number if it has only digits, and else a string.
-  virtual bool read_rows(std::span<const std::vector<std::string_view>> columns,
-                         const std::function<void(std::span<const Value>)>& take) = 0;
+  // If the file is a table with the format's columns, this hands the time and the other cells of
+  // each row to `take`, and returns true. A cell is a number if it has only digits, a list if it is
+  // one in JSON, null if it is empty, and else a string.
+  virtual bool read_rows(const TraceFormat& format,
+                         const std::function<void(Duration, std::span<const Value>)>& take) = 0;
 
  protected:
   ~RecordingFile() = default;

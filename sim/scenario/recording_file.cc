@@ -72,6 +72,15 @@ std::string as_utf8(const std::string& text) {
   return escaped;
 }
 
+// rsyslog may write "message repeated 9 times: [ LINE]" in place of so many equal lines.
+std::size_t copies_of(std::string_view line) {
+  constexpr std::string_view opening = ": message repeated ";
+  const std::size_t at = line.ends_with(']') ? line.find(opening) : line.npos;
+  std::size_t copies = 1;
+  if (at < line.find('"')) std::from_chars(line.data() + at + opening.size(), line.end(), copies);
+  return copies;
+}
+
 class RequestReader {
  public:
   RequestReader(RecordingLines& file, const Replay& options)
@@ -220,7 +229,12 @@ class RequestReader {
       if (each && (!each->has_unnamed_times || options_.formats.empty())) {
         if (each->has_unknown_times) return refuse_unknown_times();
         if (!each->lacks_unit.empty() && !each->is_own_answer) return refuse_unit(*each);
-        add_logged(*each);
+        const std::size_t copies = copies_of(file_.line());
+        if (copies > RecordingLines::max_lines - good)
+          return refuse(ErrorCode::too_large, "more than " +
+                                                  with_commas(RecordingLines::max_lines) +
+                                                  " requests, which is the limit");
+        for (std::size_t i = 0; i < copies; ++i) add_logged(*each);
       } else {
         if (bad++ == 0) first_bad = file_.at();
         if (may_begin_table) count_line_before_table();

@@ -14,10 +14,28 @@ namespace {
 
 constexpr std::size_t max_notes = 20;
 
-void place_on_line(Value& v, Position line) {
-  v.at = {line.source, line.line, v.at.column};
-  v.key_at = {line.source, line.line, v.key_at.column};
-  for (Value& child : v.children) place_on_line(child, line);
+void place_at(Value& v, Position cell) {
+  v.at = cell;
+  for (Value& child : v.children) place_at(child, cell);
+}
+
+Value value_of_cell(Table& table, std::size_t index) {
+  const std::string text = table.number(index);
+  Value value{.kind = text.empty()                                        ? Value::Kind::null
+                      : text.find_first_not_of("0123456789") == text.npos ? Value::Kind::number
+                                                                          : Value::Kind::string,
+              .text = text};
+  if (Problems ignored; text.starts_with('['))
+    value = parse_limited_json(text, "", ignored).value_or(value);
+  place_at(value, table.at(index));
+  return value;
+}
+
+// Besides those of time, `fit` has these units.
+std::string_view unit_in_name(const std::string& word) {
+  constexpr std::string_view others[] = {"%", "/s"};
+  const auto* const other = std::ranges::find(others, word);
+  return other != std::end(others) ? *other : unit_named(word);
 }
 
 }  // namespace
@@ -43,7 +61,7 @@ RecordingLines::RecordingLines(const std::string& name, Problems& problems,
     const std::string_view role = take_until(column, '=');
     const std::size_t colon = column.rfind(':');
     const std::string_view unit =
-        colon == column.npos ? "" : unit_named(lower(column.substr(colon + 1)));
+        colon == column.npos ? "" : unit_in_name(lower(column.substr(colon + 1)));
     columns_.push_back({std::string(role),
                         std::string(unit.empty() ? column : column.substr(0, colon)),
                         std::string(unit)});
@@ -125,38 +143,30 @@ std::string RecordingLines::read_first_rows() const {
   return {};
 }
 
-std::optional<Value> RecordingLines::json() {
-  Problems found;
-  std::optional<Value> v = parse_limited_json(line_, "", found);
-  for (const Problem& each : found.sorted())
-    problems_.add(each.code, {at_.source, at_.line, each.at.column}, each.sentence);
-  if (v) place_on_line(*v, at_);
-  return v;
-}
-
-bool RecordingLines::read_rows(std::span<const std::vector<std::string_view>> columns,
-                               const std::function<void(std::span<const Value>)>& take) {
+bool RecordingLines::read_rows(const TraceFormat& format,
+                               const std::function<void(Duration, std::span<const Value>)>& take) {
   Table table(*this);
+  std::optional<Column> time = table.column_for("at", format.times);
+  if (!time) return false;
+  if (time->unit.empty() && table.is_json() == format.is_json) time->unit = format.unit;
   std::vector<std::size_t> places;
-  for (const std::vector<std::string_view>& names : columns) {
+  for (const std::vector<std::string_view>& names : format.others) {
     const std::optional<Column> found = table.find(names);
     if (!found) return false;
     places.push_back(found->index);
   }
-  for (std::size_t i = 0; i < table.headings().size(); ++i) {
-    if (!std::ranges::contains(places, i)) skip_column(table.headings()[i]);
-  }
+  if (const auto found = table.column_for({}, {&format.optional, 1}, /*may_come=*/true))
+    places.push_back(found->index);
   const std::size_t errors = problems_.count();
+  allow_roles(std::array<std::string_view, 1>{"at"});
+  for (std::size_t i = 0; i < table.headings().size(); ++i) {
+    if (i != time->index && !std::ranges::contains(places, i)) skip_column(table.headings()[i]);
+  }
   while (problems_.count() == errors && table.next()) {
+    const std::optional<TimeStamp> stamp = table.time_stamp(*time);
     std::vector<Value> cells;
-    for (const std::size_t place : places) {
-      std::string text = table.number(place);
-      const bool is_whole = !text.empty() && text.find_first_not_of("0123456789") == text.npos;
-      cells.push_back({.kind = is_whole ? Value::Kind::number : Value::Kind::string,
-                       .text = std::move(text),
-                       .at = table.at(place)});
-    }
-    take(cells);
+    for (const std::size_t place : places) cells.push_back(value_of_cell(table, place));
+    if (stamp) take(stamp->time, cells);
   }
   return true;
 }

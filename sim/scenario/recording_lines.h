@@ -32,16 +32,16 @@ class RecordingLines final : public RecordingFile {
   RecordingLines(const std::string& name, Problems& problems, std::vector<Note>& notes,
                  std::optional<std::string_view> text = {});
 
-  std::string_view line() const override { return line_; }
+  std::string_view line() const { return line_; }
   Position at() const override { return at_; }
-  bool next() override;
+  bool next();
   // Also stops at blank lines and at those that begin with #.
   bool next_of_any_kind();
-  std::optional<Value> json() override;
   Problems& problems() override { return problems_; }
-  void skip_column(std::string_view name) override;
-  bool read_rows(std::span<const std::vector<std::string_view>> columns,
-                 const std::function<void(std::span<const Value>)>& take) override;
+  // Tells the user, once, that a column is ignored.
+  void skip_column(std::string_view name);
+  bool read_rows(const TraceFormat& format,
+                 const std::function<void(Duration, std::span<const Value>)>& take) override;
 
   // Returns null if the user has not named the column of this role.
   const NamedColumn* named(std::string_view role) const;

@@ -27,6 +27,7 @@ constexpr RequestFormat known_formats[] = {
      .at = "timestamp",
      .service = "elapsed",
      .unit = "ms",
+     .rare_mark = "responsecode",
      .uri = "label",
      .status = "responsecode"},
     // k6 run --out csv
@@ -56,6 +57,7 @@ constexpr RequestFormat known_formats[] = {
      .at = "timestamp",
      .service = "latency",
      .unit = "ns",
+     .rare_mark = "bytes_in",
      .uri = "url",
      .method = "method",
      .status = "code"},

@@ -16,6 +16,9 @@ struct RequestFormat {
   bool is_at_end = false;  // The time is that of the answer.
   std::string_view service = "service";
   std::string_view unit = {};
+  // If the marks are everyday words, the table needs this column too for the unit to hold for
+  // anything but the whole numbers that the tool writes.
+  std::string_view rare_mark = {};
   std::string_view uri = {};
   std::string_view method = {};
   std::string_view client = {};

@@ -41,20 +41,20 @@ std::string_view without_host(std::string_view uri) {
 }
 
 // JMeter has rows that repeat the work of others: that of a transaction, and those of a request's
-// redirects and resources, which follow it as LABEL-0, LABEL-1 and so on.
+// redirects and resources, which lie within it as LABEL-0, LABEL-1 and so on.
 class RepeatedWork {
  public:
   explicit RepeatedWork(const Table& table)
       : table_(table), message_(table.find("responsemessage")), thread_(table.find("threadname")) {}
 
-  bool includes(const LoggedRequest& row) {
+  bool includes(const LoggedRequest& row, Duration elapsed) {
     if (!message_) return false;
     if (table_.cell(message_->index).starts_with("Number of samples in transaction")) return true;
     Parent& parent = parents_[std::string(thread_ ? table_.cell(thread_->index) : "")];
-    if (row.stamp < parent.end && row.uri.starts_with(parent.prefix) &&
+    if (row.stamp + elapsed <= parent.end && row.uri.starts_with(parent.prefix) &&
         row.uri.find_first_not_of("0123456789-", parent.prefix.size()) == row.uri.npos)
       return true;
-    parent = {std::string(row.uri) + "-", row.stamp + row.response.value_or(Duration{})};
+    parent = {std::string(row.uri) + "-", row.stamp + elapsed};
     return false;
   }
 
@@ -94,7 +94,9 @@ class RequestTable {
         mark_of_server_(column({}, format.mark_of_server)),
         status_(column({}, format.status)),
         kind_(column({}, format.kind)) {
-    if (service_ && service_->unit.empty() && !is_named("service")) service_->unit = format.unit;
+    if (!service_ || !service_->unit.empty() || is_named("service")) return;
+    service_->unit = format.unit;
+    needs_whole_times_ = !format.rare_mark.empty() && !table.find(format.rare_mark);
   }
 
   // A title or a line of a log may have a cell such as "server", or in JSON a member "service".
@@ -139,15 +141,20 @@ class RequestTable {
       const bool is_declaration = kind_ && cell(at_).empty() && cell(service_).empty();
       if (cell(kind_) != format_.kind_of_requests || is_declaration) continue;
       if (may_have_totals && refuse_row_of_totals()) may_have_totals = false;
-      const std::optional<LoggedRequest> each =
-          is_other_line(result.is_log) ? std::nullopt : std::optional(request());
-      if (!each || (result.is_log && repeated.includes(*each))) {
+      if (is_other_line(result.is_log)) {
         ++result.skipped_lines;
         continue;
       }
-      if (each->response > Duration{})
-        (each->response->ns % 1'000'000'000 == 0 ? has_whole_seconds : has_fractions) = true;
-      sink(*each, result.is_log);
+      const std::optional<Duration> elapsed =
+          cell(service_).empty() ? std::nullopt : service_time();
+      const LoggedRequest each = request(elapsed);
+      if (result.is_log && repeated.includes(each, elapsed.value_or(Duration{}))) {
+        ++result.skipped_lines;
+        continue;
+      }
+      if (each.response > Duration{})
+        (each.response->ns % 1'000'000'000 == 0 ? has_whole_seconds : has_fractions) = true;
+      sink(each, result.is_log);
     }
     // Caddy's duration_format may choose a smaller unit, and the log does not say so.
     if (format_.unit == "s" && file_.named("service") == nullptr && has_whole_seconds &&
@@ -195,10 +202,10 @@ class RequestTable {
                   : table_.is_json() && is_named("service") && cell(service_).empty();
   }
 
-  LoggedRequest request() {
+  LoggedRequest request(std::optional<Duration> elapsed) {
     LoggedRequest each;
     if (at_) read_time(each);
-    if (!cell(service_).empty()) each.response = table_.duration(*service_, "service");
+    each.response = elapsed;
     if (format_.is_at_end && !is_named("at"))
       each.arrival = each.forwarded = Duration{} - each.response.value_or(Duration{});
     // A load tool gives a request without an answer the status 0, and JMeter a text.
@@ -219,24 +226,20 @@ class RequestTable {
   }
 
   void read_time(LoggedRequest& each) {
-    const std::string text = table_.number(at_->index);
     const bool is_date = &format_ != &own_format && !is_named("at") && at_->unit.empty();
-    if (const auto stamp = is_date ? parse_date(text) : parse_time_stamp(text, at_->unit)) {
+    if (const std::optional<TimeStamp> stamp = table_.time_stamp(*at_, is_date)) {
       each.stamp = stamp->time;
       each.has_fraction = stamp->has_fraction;
-      return;
     }
-    std::string expected =
-        "a duration such as \"250ms\", seconds since 1970, or a time such as "
-        "2025-01-31T12:00:00.250Z";
-    const bool is_number = parse_measured(text, "ns").has_value();
-    if (is_number && text.contains("E+")) {
-      expected += ", with all its digits; a spreadsheet has rounded this one";
-    } else if (is_number) {
-      expected += "; for other numbers, " +
-                  file_.advice_to_name(formatted("at={}:ms", table_.headings()[at_->index]));
+  }
+
+  std::optional<Duration> service_time() {
+    Column column = *service_;
+    if (needs_whole_times_) {
+      const Duration billionths = parse_measured(table_.number(column.index), "s").value_or(0_s);
+      if (billionths.ns % (1_s).ns != 0) column.unit = {};
     }
-    table_.wrong(at_->index, expected);
+    return table_.duration(column, "service");
   }
 
   RecordingLines& file_;
@@ -244,6 +247,7 @@ class RequestTable {
   const RequestFormat& format_;
   std::optional<Column> at_, service_, key_, server_, uri_, method_, client_, mark_of_server_,
       status_, kind_;
+  bool needs_whole_times_ = false;  // See RequestFormat::rare_mark.
 };
 
 }  // namespace

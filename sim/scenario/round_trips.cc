@@ -212,13 +212,11 @@ bool next_row(RecordingLines& file, std::string& titles) {
 
 // Returns the comments and footers, which may state the unit as a title does. A footer is a row
 // that has only its first cell, unless that names a zone of the headings.
-std::string remarks_in(std::string_view text) {
-  std::string remarks;
+std::string remarks_in(RecordingLines& file) {
+  std::string remarks, before;
   std::vector<std::string> cells;
-  for (std::string_view rest = text; !rest.empty();) {
-    const std::string_view before = text.substr(0, text.size() - rest.size());
-    std::string_view line = take_line(rest);
-    if (line.ends_with('\r')) line.remove_suffix(1);
+  while (file.next_of_any_kind()) {
+    const std::string_view line = file.line();
     const auto is_footer_with = [&](char separator) {
       split_cells(line, separator, cells);
       const bool is_split = cells.size() > 1 || line.find_first_of(",;\t") == line.npos;
@@ -228,6 +226,7 @@ std::string remarks_in(std::string_view text) {
     };
     if (line.starts_with('#') || std::ranges::any_of(std::string_view(",;\t"), is_footer_with))
       remarks.append(line) += '\n';
+    before.append(line) += '\n';
   }
   return remarks;
 }
@@ -277,8 +276,8 @@ std::optional<RoundTrips> read_round_trips(std::string_view text, const std::str
     return std::nullopt;
   }
   Problems ignored;
-  RecordingLines ahead(name, ignored, notes, text);
-  RoundTrips matrix = read_either_form(file, ahead, remarks_in(text));
+  RecordingLines ahead(name, ignored, notes, text), whole(name, ignored, notes, text);
+  RoundTrips matrix = read_either_form(file, ahead, remarks_in(whole));
   if (matrix.places.empty() && problems.count() == problems_before) {
     problems.add(ErrorCode::syntax, file.at(),
                  "expected a header such as \"from,east,west\", and a line for each zone");

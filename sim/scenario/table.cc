@@ -87,6 +87,7 @@ Table::Table(RecordingLines& file, std::string_view headings) : file_(file) {
   while (!cells_.empty() && cells_.back().empty()) cells_.pop_back();
   cells_.resize(std::min(cells_.size(), max_columns));
   for (const std::string& each : cells_) add_heading(each);
+  has_semicolons_ = separator_ == ';' && headings_.size() > 1;
 }
 
 void Table::add_heading(std::string heading) {
@@ -98,11 +99,18 @@ void Table::add_heading(std::string heading) {
 
 bool Table::is_title() const { return !is_json_ && headings_.size() < 2; }
 
+std::optional<Column> Table::find_exactly(std::string_view name) const {
+  const auto found = std::ranges::find(plain_headings_, name);
+  if (found == plain_headings_.end()) return std::nullopt;
+  return Column{static_cast<std::size_t>(found - plain_headings_.begin()),
+                unit_named(name.substr(name.rfind('_') + 1))};
+}
+
 std::optional<Column> Table::find(std::span<const std::string_view> names) const {
   for (const std::string_view name : names) {
     for (std::size_t i = 0; i < plain_headings_.size() && !name.empty(); ++i) {
       const std::string_view heading = plain_headings_[i];
-      if (heading == name) return Column{i, unit_named(heading.substr(heading.rfind('_') + 1))};
+      if (heading == name) return find_exactly(name);
       if (!heading.starts_with(name) || heading[name.size()] != '_') continue;
       if (const auto unit = unit_named(heading.substr(name.size() + 1)); !unit.empty())
         return Column{i, unit};
@@ -115,7 +123,8 @@ std::optional<Column> Table::column_for(std::string_view role,
                                         std::span<const std::string_view> names, bool may_come) {
   const NamedColumn* const named = file_.named(role);
   const std::string own = named == nullptr ? "" : plain_heading(named->column);
-  std::optional<Column> found = own.empty() ? find(names) : find(own);
+  std::optional<Column> found = own.empty() ? find(names) : find_exactly(own);
+  if (!found && !own.empty()) found = find(own);
   if (!found && is_json_ && may_come && own.empty() && !names.empty() && !names[0].empty()) {
     found = Column{headings_.size()};
     add_heading(std::string(names[0]));
@@ -215,10 +224,17 @@ std::string Table::number(std::size_t index) {
   const std::size_t mark = text.find_first_not_of(digits);
   if (mark == text.npos) return text;
   const std::size_t end = std::min(text.find_first_not_of(digits, mark + 1), text.size());
-  const bool may_group = text[mark] == (separator_ == ';' ? '.' : ',') && mark >= 1 && mark <= 3 &&
-                         text[0] != '0' && end - mark == 4;
-  if (may_group) wrong(index, "a number without a mark that may group thousands");
-  if (text[mark] == ',' && mark > 0 && !text.contains('.')) text[mark] = '.';
+  const bool may_group = mark >= 1 && mark <= 3 && text[0] != '0' && end - mark == 4;
+  const bool is_comma = text[mark] == ',' && mark > 0 && !text.contains('.');
+  // A point marks decimals, unless the table has semicolons or a decimal comma anywhere.
+  has_doubtful_point_ |= may_group && text[mark] == '.';
+  has_decimal_comma_ |= is_comma && !may_group;
+  if (may_group && text[mark] == (has_semicolons_ ? '.' : ',')) {
+    wrong(index, "a number without a mark that may group thousands");
+  } else if (has_doubtful_point_ && has_decimal_comma_ && !has_semicolons_) {
+    wrong(index, "one decimal mark in the whole file; beside commas, a point may group thousands");
+  }
+  if (is_comma) text[mark] = '.';
   return text;
 }
 
@@ -238,6 +254,24 @@ std::optional<Duration> Table::duration(const Column& column, std::string_view r
                                                         "\"250ms\"",
                                                         column.unit));
   }
+  return std::nullopt;
+}
+
+std::optional<TimeStamp> Table::time_stamp(const Column& column, bool is_date) {
+  const std::string text = number(column.index);
+  if (const auto stamp = is_date ? parse_date(text) : parse_time_stamp(text, column.unit))
+    return stamp;
+  std::string expected =
+      "a duration such as \"250ms\", seconds since 1970, or a time such as "
+      "2025-01-31T12:00:00.250Z";
+  const bool is_number = parse_measured(text, "ns").has_value();
+  if (is_number && text.contains("E+")) {
+    expected += ", with all its digits; a spreadsheet has rounded this one";
+  } else if (is_number) {
+    expected += "; for other numbers, " +
+                file_.advice_to_name(formatted("at={}:ms", headings_[column.index]));
+  }
+  wrong(column.index, expected);
   return std::nullopt;
 }
 

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/base/measured.h"
 #include "sim/scenario/recording_lines.h"
 
 namespace ballast {
@@ -51,10 +52,12 @@ class Table {
   bool next();
   std::string_view cell(std::size_t index) const { return cells_[index]; }
   // Returns the cell with a point in place of a decimal comma. Reports a mark that may group
-  // thousands: that of "1,250", or in a file with semicolons that of "1.250".
+  // thousands: that of "1,250", or in a file with semicolons or decimal commas that of "1.250".
   std::string number(std::size_t index);
   // Reports a cell that is no duration, and one whose unit is unknown.
   std::optional<Duration> duration(const Column& column, std::string_view role);
+  // Reports a cell that is no time stamp. For `is_date`, see parse_date().
+  std::optional<TimeStamp> time_stamp(const Column& column, bool is_date = false);
   // Reads the first rows, and returns words that quote them. A file that is no table of
   // measurements may be private, so they show only numbers and times, and nothing without those.
   std::string first_rows();
@@ -63,6 +66,7 @@ class Table {
   void wrong(std::size_t index, std::string_view expected);
 
  private:
+  std::optional<Column> find_exactly(std::string_view name) const;
   bool read_cells();
   bool is_comment();
   bool read_object();
@@ -72,6 +76,9 @@ class Table {
   RecordingLines& file_;
   bool is_json_ = false;
   char separator_ = ',';
+  bool has_semicolons_ = false;
+  bool has_decimal_comma_ = false;
+  bool has_doubtful_point_ = false;
   bool allows_hash_ = false;
   bool is_log_ = false;
   std::size_t skipped_lines_ = 0;

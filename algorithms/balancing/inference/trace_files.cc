@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "algorithms/balancing/inference/workload.h"
-#include "sim/base/measured.h"
 #include "sim/base/packed_list.h"
 
 namespace ballast {
@@ -36,73 +35,44 @@ namespace {
 constexpr std::string_view azure_header = "TIMESTAMP,ContextTokens,GeneratedTokens";
 constexpr Limits token_limits{0, CountDistribution::most};
 
-std::vector<TracedPrompt> import_mooncake(RecordingFile& file) {
-  std::vector<TracedPrompt> all;
-  Reader reader(file.problems(), "request");
-  do {
-    const std::optional<Value> line = file.json();
-    if (!line) continue;
-    TracedPrompt& each = all.emplace_back();
-    ObjectReader object(*line, reader);
-    object.must_have("timestamp", each.timestamp);
-    object.must_have("input_length", each.input_length, token_limits);
-    object.must_have("output_length", each.output_length, token_limits);
-    object.may_have("hash_ids", each.hash_ids);
-    for (const Value& member : line->children) {
-      const std::string& key = member.key;
-      if (key != "timestamp" && key != "input_length" && key != "output_length" &&
-          key != "hash_ids")
-        file.skip_column(key);
-    }
-  } while (file.next());
-  return all;
-}
-
-// Nothing if the header lacks a column. Times are dates or seconds, and count from the first.
-std::optional<std::vector<TracedPrompt>> import_csv(RecordingFile& file) {
-  const std::vector<std::string_view> columns[] = {
-      {"timestamp", "arrived_at"},
-      {"contexttokens", "request_tokens", "input_tokens", "prompt_tokens", "num_prefill_tokens"},
-      {"generatedtokens", "response_tokens", "output_tokens", "completion_tokens",
-       "num_decode_tokens"}};
-  std::vector<TracedPrompt> all;
-  Reader reader(file.problems(), "a number of tokens");
-  const auto take = [&](std::span<const Value> cells) {
-    TracedPrompt& each = all.emplace_back();
-    if (const std::optional<TimeStamp> stamp = parse_time_stamp(cells[0].text, "s")) {
-      each.timestamp = static_cast<std::uint64_t>(stamp->time / 1_ms);
-    } else {
-      file.problems().add(ErrorCode::wrong_value, file.at(),
-                          "expected a time such as 2023-11-16 18:15:46.680, or seconds");
-    }
-    read(cells[1], each.input_length, reader, token_limits);
-    read(cells[2], each.output_length, reader, token_limits);
-  };
-  if (!file.read_rows(columns, take)) return {};
-  if (all.empty()) file.problems().add(ErrorCode::no_data, file.at(), "the trace has no requests");
-  return all;
-}
-
 }  // namespace
 
 Value InferenceWorkload::import(RecordingFile& file) {
+  const TraceFormat mooncake{.times = {"timestamp"},
+                             .unit = "ms",
+                             .is_json = true,
+                             .others = {{"input_length"}, {"output_length"}},
+                             .optional = "hash_ids"};
+  const TraceFormat azure_or_burst{
+      .times = {"timestamp", "arrived_at"},
+      .unit = "s",
+      .others = {{"contexttokens", "request_tokens", "input_tokens", "prompt_tokens",
+                  "num_prefill_tokens"},
+                 {"generatedtokens", "response_tokens", "output_tokens", "completion_tokens",
+                  "num_decode_tokens"}}};
   std::vector<TracedPrompt> all;
-  std::optional<std::vector<TracedPrompt>> rows = import_csv(file);
-  if (rows) {
-    all = std::move(*rows);
-  } else if (file.line().contains("\"input_length\"")) {
-    all = import_mooncake(file);
-  } else {
+  Reader reader(file.problems(), "a number of tokens");
+  const auto take = [&](Duration at, std::span<const Value> cells) {
+    TracedPrompt& each = all.emplace_back();
+    each.timestamp = static_cast<std::uint64_t>(at / 1_ms);
+    read(cells[0], each.input_length, reader, token_limits);
+    read(cells[1], each.output_length, reader, token_limits);
+    if (cells.size() > 2 && !cells[2].is(Value::Kind::null)) read(cells[2], each.hash_ids, reader);
+  };
+  const bool is_of_mooncake = file.read_rows(mooncake, take);
+  if (!is_of_mooncake && !file.read_rows(azure_or_burst, take)) {
     file.problems().add(
         ErrorCode::syntax, file.at(),
         "the file is not a trace; expected JSON Lines with timestamp, input_length and "
         "output_length, or CSV with the columns " +
             std::string(azure_header));
+  } else if (all.empty() && file.problems().empty()) {
+    file.problems().add(ErrorCode::no_data, file.at(), "the trace has no requests");
   }
   std::stable_sort(all.begin(), all.end(),
                    [](const auto& a, const auto& b) { return a.timestamp < b.timestamp; });
   // Times since 1970 count from the first.
-  if (!all.empty() && (rows || all[0].timestamp > Packing<TracedPrompt>::latest)) {
+  if (!all.empty() && (!is_of_mooncake || all[0].timestamp > Packing<TracedPrompt>::latest)) {
     const std::uint64_t first = all[0].timestamp;
     for (TracedPrompt& each : all) each.timestamp -= first;
   }

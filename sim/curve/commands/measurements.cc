@@ -15,7 +15,8 @@ constexpr std::size_t max_measured_rows = 1'000;
 
 struct NamedHeading {
   std::string name;
-  std::string unit = {};  // Bare numbers have this one: "ms", "%" or "/s", for example.
+  std::string unit = {};    // Bare numbers have this one: "ms", "%" or "/s", for example.
+  bool is_renamed = false;  // The user has given the name, so it says nothing about the unit.
 };
 
 // Takes the unit off a heading such as "p99 (ms)", "p95_ms", "failed %" or "load [req/s]".
@@ -25,7 +26,6 @@ NamedHeading split_off_unit(const std::string& heading) {
   if (is_bracketed) text.pop_back();
   if (!is_bracketed && text.ends_with('%')) text.insert(text.size() - 1, " ");
   const std::size_t mark = text.find_last_of(is_bracketed ? "([" : "_ ");
-  if (mark == text.npos) return {lower(heading)};
   std::string unit = text.substr(mark + 1);
   if (unit.contains('/')) {
     // Any other word may be a multiple, as in kops/s, and stays.
@@ -41,6 +41,7 @@ NamedHeading split_off_unit(const std::string& heading) {
   } else if (unit != "%" && !is_bracketed) {
     return {text};
   }
+  if (mark == text.npos) return {lower(heading), is_bracketed ? "" : unit};
   return {text.substr(0, text.find_last_not_of("_ ", mark - 1) + 1), unit};
 }
 
@@ -108,7 +109,7 @@ class MeasurementReader {
     return problems_.empty();
   }
 
-  MeasuredPoint read_row() {
+  MeasuredPoint read_row(const RecordingLines& file) {
     MeasuredPoint point;
     std::size_t loads = 0;
     bool has_value = false;
@@ -116,7 +117,7 @@ class MeasurementReader {
       if (table_.cell(i).empty()) continue;
       loads += is_load(headings_[i].name);
       has_value |= is_metric(headings_[i].name);
-      read_cell(i, point);
+      read_cell(i, point, file);
     }
     if (loads != 1)
       problems_.add(ErrorCode::wrong_value, table_.at(0), "a row needs either clients or load");
@@ -153,10 +154,11 @@ class MeasurementReader {
       const NamedColumn* const named = file.named(role);
       const bool is_its_column =
           named != nullptr && !named->column.empty()
-              ? table_.find(plain_heading(named->column)).value_or(Column{~index}).index == index
+              ? table_.column_for(role, {}).value_or(Column{~index}).index == index
               : plain_heading(own.name) == plain_heading(role);
       if (!is_its_column) continue;
-      return {std::string(role), named != nullptr && !named->unit.empty() ? named->unit : own.unit};
+      return {std::string(role), named != nullptr && !named->unit.empty() ? named->unit : own.unit,
+              plain_heading(own.name) != plain_heading(role)};
     }
     return {heading};
   }
@@ -168,8 +170,25 @@ class MeasurementReader {
     return is_bare ? number + headings_[index].unit : number;
   }
 
-  void read_cell(std::size_t index, MeasuredPoint& point) {
-    const auto& [name, unit] = headings_[index];
+  // Returns the unit that the user may have meant for a rate or a share, and else an empty text.
+  std::string_view likely_unit_of(const std::string& name) const {
+    const std::optional<Metric> metric = find_metric(name, scenario_).metric;
+    if (name == "load" || (metric && metric->statistic == RequestStatistic::throughput))
+      return "/s";
+    return metric && metric->unit == MetricUnit::share ? "%" : "";
+  }
+
+  void read_cell(std::size_t index, MeasuredPoint& point, const RecordingLines& file) {
+    const auto& [name, unit, is_renamed] = headings_[index];
+    const bool is_bare = table_.number(index).find_first_of("/%") == std::string::npos;
+    if (is_renamed && unit.empty() && is_bare && !likely_unit_of(name).empty()) {
+      const std::string words =
+          formatted("{}={}:{}", name, table_.headings()[index], likely_unit_of(name));
+      return table_.wrong(index,
+                          "a unit; add it to the values, or if that is the one, name the "
+                          "file as " +
+                              in_quotes(file.name_with(words)));
+    }
     if (unit.contains('/') && !unit.starts_with('/'))
       return table_.wrong(index, formatted("requests a second, and not {}", in_quotes(unit)));
     if (is_load(name)) {
@@ -249,7 +268,7 @@ std::vector<MeasuredPoint> read_measurements(const std::string& file,
     if (reader.is_title(lines)) continue;
     for (const bool is_good = reader.check_header(lines);
          is_good && points.size() <= max_measured_rows && table.next();)
-      points.push_back(reader.read_row());
+      points.push_back(reader.read_row(lines));
     break;
   }
   if (problems.empty() && (points.empty() || points.size() > max_measured_rows)) {

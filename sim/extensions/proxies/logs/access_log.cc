@@ -25,12 +25,18 @@ void read_members(const Value& object, LineFields& fields, bool is_nested = fals
   const bool is_of_envoy =
       has("response_flags") ||
       (has("start_time") && (has("upstream_host") || has("upstream_service_time")));
+  // A shipper of logs may have rewritten the numbers, but keeps the names of these variables.
+  constexpr std::string_view marks_of_nginx[] = {"msec",          "time_local",
+                                                 "time_iso8601",  "body_bytes_sent",
+                                                 "upstream_addr", "upstream_response_time"};
+  const bool is_of_nginx = std::ranges::any_of(marks_of_nginx, has);
   const LineFields outer = fields;
   const bool has_own_names = !is_nested || describes_request(object);
   for (const Value& member : object.children) {
     if (member.is(Value::Kind::object) || member.is(Value::Kind::array)) continue;
     Field field = field_named(object.key + "_" + member.key);
     if (field.role == Role::none && has_own_names) field = field_named(member.key, is_of_envoy);
+    if (!is_of_nginx) field = outside_format(field, member.text);
     if (!outer.has(field.role)) fields.set(field, member.text);
   }
   for (const Value& member : object.children) {

@@ -125,12 +125,10 @@ Field field_named(std::string_view name, bool is_of_envoy) {
   return role == total || role == upstream ? Field{role, unit} : Field{};
 }
 
-// The user's word comes first. nginx writes its seconds with decimals, so a whole number under one
-// of its names comes from another program.
-std::string_view LineFields::unit_of(Field field, std::string_view text) const {
-  if (!unit_.empty() && (field.role == total || field.role == upstream)) return unit_;
-  const bool is_whole = text != "0" && text.find_first_not_of("0123456789") == text.npos;
-  return is_whole && field.unit == "s" && !field.name.empty() ? "" : field.unit;
+Field outside_format(Field field, std::string_view value) {
+  const bool is_named_by_nginx = field.unit == "s" && !field.name.empty();
+  if (is_named_by_nginx && !is_time_of_nginx(value) && value != "0") field.unit = {};
+  return field;
 }
 
 bool LineFields::set(Field field, std::string_view text) {
@@ -157,7 +155,8 @@ bool LineFields::set(Field field, std::string_view text) {
   } else if (role == status && entry.text != "-") {
     if (text.find_first_not_of("0123456789") != text.npos) return false;
   } else if (role >= total && role < status && entry.text != "-") {
-    const std::string_view unit = unit_of(field, text);
+    const bool has_users_unit = !unit_.empty() && (role == total || role == upstream);
+    const std::string_view unit = has_users_unit ? unit_ : field.unit;
     entry.time = parse_measured(text, unit);
     entry.lacks_unit = !entry.time && unit.empty() && parse_measured(text, "ns");
     if (!entry.lacks_unit && (!entry.time || entry.time > longest)) return false;
@@ -193,7 +192,7 @@ bool LineFields::set_further_fields(std::string_view rest) {
       if (has_label && is_time && field.role != total && field.role != upstream) {
         has_other_time = true;
       } else if (field.role != further) {
-        set(field, value);
+        set(outside_format(field, value), value);
       }
     } else if (is_of_nginx || parse_measured(value)) {
       times.push_back(value);
@@ -205,8 +204,8 @@ bool LineFields::set_further_fields(std::string_view rest) {
   if (times.empty() && !has(total) && !has(upstream) && !numbers.empty()) {
     has_unknown_times_ = numbers.size() > 1;
     set({.role = total, .name = numbers.front()}, numbers.front());
-    // A whole number is Apache's %D, whose date is that of the request's start.
-    if (!numbers.front().contains('.')) std::swap(at(start), at(end));
+    // nginx writes no such number. Apache's combined format has the date of the request's start.
+    std::swap(at(start), at(end));
   }
   for (const std::string_view each : times)
     set({has(total) ? upstream : total, has_msec ? "s" : "", each}, each);
