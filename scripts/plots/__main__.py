@@ -25,6 +25,7 @@ KINDS = {
 }
 # These kinds draw baselines in a way of their own. To the others they are further series.
 WITH_BASELINES = ("curve", "compare", "metrics", "throughput", "against", "heat")
+WITH_METRICS = ("curve", "compare", "metrics", "heat", "cdf", "ccdf")
 USUAL_COUNT = 2  # of pictures, if the user names no kind
 INCHES = {"in": 1, "cm": 1 / 2.54, "mm": 1 / 25.4, "pt": 1 / 72}
 
@@ -88,6 +89,8 @@ def mistakes_in(options):
                         + ", ".join(style.known_styles()))
     mistakes += [f'--name: got "{each}"; expected OLD=NEW, such as "hedge_ms=Hedging delay (ms)"'
                  for each in options.name if not each.partition("=")[0].strip() or "=" not in each]
+    if options.metrics and options.kinds and not {*options.kinds} & {*WITH_METRICS, "all"}:
+        mistakes.append("--metrics: only these kinds take it: " + ", ".join(WITH_METRICS))
     if names_one_file(options.out) and (len(options.kinds) > 1 or "all" in options.kinds):
         mistakes.append(f"--out: the file {options.out} holds one picture; name one kind, or give "
                         "a folder")
@@ -117,7 +120,7 @@ def draw(kind, results, options):
         raise data.NoData(f"{kind}: the choice of a setting has only the kinds heat and metrics")
     if kind not in WITH_BASELINES:
         results = results.with_baselines()
-    if kind in ("curve", "compare", "metrics"):
+    if kind in WITH_METRICS and kind != "heat":
         return function(results, options.metrics)
     if kind != "heat":
         return function(results)

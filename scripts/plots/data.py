@@ -84,6 +84,12 @@ def histogram(rows):
             + [(math.inf, failed)] * bool(failed))
 
 
+def selections(rows: list[dict[str, str]]) -> dict[str, list[tuple[float, int]]]:
+    """Returns the histogram of each selection in these rows of selections.csv."""
+    return {tags: histogram([row for row in rows if row["selection"] == tags])
+            for tags in dict.fromkeys(row["selection"] for row in rows)}
+
+
 @dataclass
 class Metric:
     """A value over several seeds, with its interval. Durations are seconds."""
@@ -154,6 +160,7 @@ class Series:
     unfinished: float = 0                          # share of requests that were open at the end
     metrics: dict = field(default_factory=dict)   # Metric by name
     failed_latencies: dict = field(default_factory=dict)  # See failed_latencies_of().
+    selections: dict = field(default_factory=dict)  # Each is like `latency`; the key has its tags.
     meets_bounds: bool = False                     # False also if there are no bounds
     is_chosen: bool = False
 
@@ -272,13 +279,14 @@ def read_json(path):
 def read_run(path):
     summary = read_json(os.path.join(path, "summary.json"))
     table = {name: rows_of(os.path.join(path, name + ".csv"))
-             for name in ("latency", "elections", "queue", "endpoints", "metrics", "tiers")}
+             for name in ("latency", "selections", "elections", "queue", "endpoints", "metrics",
+                          "tiers")}
     total = sum(int(row["time_ns"]) for row in table["queue"])
     series = Series(
         label=f"{as_label(summary['scenario'])}, seed {summary['seed']}",
         latency=histogram(table["latency"]), elections=histogram(table["elections"]),
         sent=summary["messages"]["sent"], decisions=summary["nodes"]["decisions"],
-        ok=summary["operations"]["ok"],
+        ok=summary["operations"]["ok"], selections=selections(table["selections"]),
         queue=[(int(row["under_way"]), int(row["time_ns"]) / total) for row in table["queue"]],
         endpoints=[int(row["routed"]) for row in table["endpoints"]], tiers=table["tiers"],
         samples=table["metrics"], faults=[f["fault"] for f in summary["faults"] if f["fired"]],
@@ -364,7 +372,7 @@ def read_sweep(path):
     axes = columns[columns.index("file") + 1:columns.index("runs")]
     if len({row["file"] for row in grid}) > 1:
         axes.insert(0, "file")
-    by_cell = {name: {} for name in ("latency", "elections")}
+    by_cell = {name: {} for name in ("latency", "selections", "elections")}
     for name, cells in by_cell.items():
         for row in rows_of(os.path.join(path, name + ".csv")):
             cells.setdefault(row["cell"], []).append(row)
@@ -375,6 +383,7 @@ def read_sweep(path):
         series.append(Series(
             label=label_of(values) or as_label(summary["values"][0]["scenario"]),
             latency=histogram(by_cell["latency"].get(row["cell"], [])),
+            selections=selections(by_cell["selections"].get(row["cell"], [])),
             elections=histogram(by_cell["elections"].get(row["cell"], [])),
             sent=sum(int(r["sent"]) for r in own), decisions=sum(int(r["decisions"]) for r in own),
             ok=sum(int(r["ok"]) for r in own), runs=own, cell=row, values=values,

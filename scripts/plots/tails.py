@@ -1,12 +1,13 @@
 """Distributions: latency, elections, outages and queues, one line for each run or cell."""
 import itertools
+import re
 from dataclasses import replace
 
 import numpy as np
 
 import multiples
 import style
-from data import NoData
+from data import NoData, Results
 
 QUANTILES = ((0.5, "p50"), (0.9, "p90"), (0.99, "p99"), (0.999, "p99.9"))
 
@@ -47,7 +48,19 @@ def share_axis(ax):
     ax.yaxis.set_major_formatter(lambda v, _: f"{v * 100:.0f} %")
 
 
-def cdf(results):
+def of_selections(kind: str, results: Results, metrics: list[str] | None) -> Results:
+    """Gives each series a line for each selection that the metrics name."""
+    wanted = dict.fromkeys(name.partition("{")[2].removesuffix("}") for name in metrics or [""])
+    for name in metrics or []:
+        if not re.match(r"(p[\d.]+|mean|max|failed|throughput)(\{|$)", name):
+            raise NoData(f"{kind}: {name} is no metric of the clients' latencies")
+    series = [replace(each, label=f"{each.label}, {tags}", latency=each.selections.get(tags, []))
+              if tags else each for each in results.series for tags in wanted]
+    return results.only(series)
+
+
+def cdf(results, metrics=None):
+    results = of_selections("cdf", results, metrics)
     series = [s for s in results.series if cumulative(s.latency)[0].size]
     if not series:
         raise NoData("cdf: no request succeeded, or latency.csv is missing")
@@ -60,11 +73,12 @@ def cdf(results):
     return fig
 
 
-def ccdf(results):
+def ccdf(results, metrics=None):
     def tail(cell):
         values, share = cumulative(cell.latency)
         return values[share < 1], 1 - share[share < 1]  # A log scale cannot show 0.
 
+    results = of_selections("ccdf", results, metrics)
     series = [s for s in results.series if len(s.latency) > 1]
     if not series:
         raise NoData("ccdf: fewer than two different latencies, or latency.csv is missing")

@@ -44,6 +44,16 @@ class Figures(simulator.Case):
         root = xml.etree.ElementTree.parse(self.folder / "figure.svg").getroot()
         return [each.text for each in root.iter("{http://www.w3.org/2000/svg}text")]
 
+    def test_a_distribution_has_a_line_for_each_selection(self):
+        slow = POOL | {"faults": [{"at": "2s", "latency": {"add": "100ms"}}]}
+        (self.folder / "slow.json").write_text(json.dumps(slow))
+        wanted = ["p50{to:1s}", "p50{from:2s}"]
+        for verb, more in ("run", ()), ("sweep", ("--seeds", "1..2")):
+            self.ballast(verb, "slow.json", *more, "--metrics", ",".join(wanted), "--out", verb)
+            early, late = tails.cdf(data.read(str(self.folder / verb)), wanted).axes[0].lines
+            self.assertLess(max(early.get_xdata()), min(late.get_xdata()))
+        self.ballast("plot", "run", "time", "--metrics", wanted[0], code=64)
+
     def test_a_pdf_has_the_chosen_size_and_is_reproducible(self):
         contents = []
         for size in ("5x2.5", "12.7x6.35cm"):

@@ -52,7 +52,7 @@ CommandSpec plot_spec() {
        {"--cells", "PATH=A,B", "Draw only the cells of a grid with these values; may be repeated",
         Occurs::any_number},
        {"--metrics", "A,B,C",
-        "The panels of the kinds curve, compare and metrics; a heat map takes one"},
+        "The panels of curve, compare and metrics, one for heat, or the selections of a cdf"},
        json_option},
       execute_plot,
       ProgramUse::typed};

@@ -25,7 +25,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // The names that a run or a sweep writes. A directory with any other name belongs to the user.
-constexpr std::array<std::string_view, 32> known_files{"checkpoint.txt", "frontier.csv",
+constexpr std::array<std::string_view, 33> known_files{"checkpoint.txt", "frontier.csv",
                                                        "compare.csv",    "curve.csv",
                                                        earlier_folder,   "elections.csv",
                                                        "endpoints.csv",  "failures",
@@ -40,7 +40,8 @@ constexpr std::array<std::string_view, 32> known_files{"checkpoint.txt", "fronti
                                                        "shrunk.md",      "shrunk.repro.json",
                                                        "story.json",     "summary.json",
                                                        "summary.md",     "tiers.csv",
-                                                       "trace.jsonl",    "violation.md"};
+                                                       "trace.jsonl",    "violation.md",
+                                                       "selections.csv"};
 
 OutputError cannot_create(const std::string& path, std::string_view why) {
   return {ErrorCode::cannot_create, path + ": cannot create the results: " + std::string(why)};
@@ -445,6 +446,10 @@ void write_series(const EndpointLoad& spread, const RunOutcome& outcome,
     if (!rows.empty()) directory.write(prefix + std::string(name), std::string(columns) + rows);
   };
   table("latency.csv", latency_columns, latency_rows(outcome.metrics.requests));
+  std::string selected;
+  for (const auto& [tags, requests] : outcome.metrics.selected)
+    selected += selection_rows(tags, requests);
+  table("selections.csv", selection_columns, selected);
   table("elections.csv", histogram_columns, histogram_rows(outcome.service.failovers));
   if (!outcome.service.tiers.empty())
     directory.write(prefix + "tiers.csv", table_csv(tier_intervals(outcome.service.tiers)));

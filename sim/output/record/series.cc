@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "sim/base/escape.h"
 #include "sim/measure/latency.h"
 #include "sim/protocol/fact.h"
 
@@ -42,6 +43,11 @@ std::string latency_rows(const Requests& requests, std::string_view before) {
   });
   const std::string failed = std::to_string(requests.failed);
   return requests.failed == 0 ? text : text + formatted("{},{},{}\n", before, failed, failed);
+}
+
+std::string selection_rows(std::string_view tags, const Requests& requests,
+                           const std::string& before) {
+  return latency_rows(requests, before + csv_field(tags) + ",");
 }
 
 void EndpointLoad::begin(const Scenario& scenario) {

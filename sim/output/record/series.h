@@ -23,6 +23,10 @@ std::string histogram_rows(const Histogram& histogram, std::string_view before =
 // The same for the successes. The failed requests follow in a last row, which has no upper bound.
 inline constexpr std::string_view latency_columns = "up_to_ns,count,failed\n";
 std::string latency_rows(const Requests& requests, std::string_view before = {});
+// The same for the requests that a metric has selected by these tags.
+inline constexpr std::string_view selection_columns = "selection,up_to_ns,count,failed\n";
+std::string selection_rows(std::string_view tags, const Requests& requests,
+                           const std::string& before = {});
 
 // Counts the picks and the requests in flight for each endpoint, from the facts of balancers. A
 // request is in flight at the endpoint of its last attempt until it ends or its balancer crashes.

@@ -257,10 +257,17 @@ void write_sweep(const SweepResult& result, const ResultDirectory& directory) {
   const auto latencies = [](const CellTotals& cell, const std::string& row_prefix) {
     return latency_rows(cell.metrics.requests, row_prefix);
   };
+  const auto selections = [](const CellTotals& cell, const std::string& row_prefix) {
+    std::string rows;
+    for (const SelectedTotals& each : cell.metrics.selected)
+      rows += selection_rows(each.selection, each.requests, row_prefix);
+    return rows;
+  };
   const auto elections = [](const CellTotals& cell, const std::string& row_prefix) {
     return histogram_rows(cell.failovers, row_prefix);
   };
   write_histogram(result, "latency.csv", latency_columns, latencies, directory);
+  write_histogram(result, "selections.csv", selection_columns, selections, directory);
   write_histogram(result, "elections.csv", histogram_columns, elections, directory);
 }
 
