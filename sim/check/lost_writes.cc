@@ -47,6 +47,7 @@ void add_losses_of_key(std::span<const ClientOperation* const> operations, Time 
   HashMap<std::uint64_t, WritesOfValue> values;
   std::size_t ended_reads = 0;
   std::optional<Time> newest;  // No final read has returned a value that was written later.
+  std::optional<Time> oldest;  // Nor one that was written earlier.
   for (const ClientOperation* op : operations) {
     if (op->operation == Operation::add) return;  // The values of a counter name no write.
     if (const auto value = value_written(*op)) {
@@ -55,14 +56,19 @@ void add_losses_of_key(std::span<const ClientOperation* const> operations, Time 
     } else if (op->operation == Operation::read && op->invoked >= from && !op->is_open()) {
       ++ended_reads;
       if (!op->succeeded()) continue;
-      newest = std::max(newest.value_or(Time{}),
-                        values[static_cast<std::uint64_t>(op->result)].written_for(*op));
+      const Time written = values[static_cast<std::uint64_t>(op->result)].written_for(*op);
+      newest = std::max(newest.value_or(written), written);
+      oldest = std::min(oldest.value_or(written), written);
     }
   }
-  const auto missed =
-      static_cast<std::uint64_t>(std::ranges::count_if(operations, [&](const ClientOperation* op) {
-        return is_acknowledged_write(*op) && op->returned < from && newest < op->invoked;
-      }));
+  const auto missed_by = [&](std::optional<Time> read) {
+    return static_cast<std::uint64_t>(
+        std::ranges::count_if(operations, [&](const ClientOperation* op) {
+          return is_acknowledged_write(*op) && op->returned < from && read < op->invoked;
+        }));
+  };
+  const std::uint64_t missed = missed_by(newest);
+  losses.disputed_keys += missed_by(oldest) > missed;
   if (newest && ended_reads >= servers) {
     losses.count += missed;
   } else {

@@ -12,6 +12,8 @@ struct LostWrites {
   std::uint64_t count = 0;
   // The final reads of so many written keys are incomplete, so their writes may be lost too.
   std::uint64_t unsettled_keys = 0;
+  // Some final reads of so many keys miss a write that others show.
+  std::uint64_t disputed_keys = 0;
 };
 
 // The *final reads* of a key begin at `from` or later, and before its next write. A read *misses* a

@@ -5,6 +5,7 @@
 #include "sim/base/text.h"
 #include "sim/command/load.h"
 #include "sim/command/metric_options.h"
+#include "sim/scenario/offered_load.h"
 
 namespace ballast {
 namespace {
@@ -41,6 +42,20 @@ void share_duration(std::span<CellPlan> sides) {
   }
 }
 
+void note_unequal_traffic(std::span<CellPlan> sides) {
+  const auto differ = [](const CellPlan& a, const CellPlan& b) {
+    return does_traffic_follow_capacity(a.scenario, b.scenario);
+  };
+  if (std::ranges::adjacent_find(sides, differ) == sides.end()) return;
+  for (CellPlan& side : sides) {
+    side.scenario.notes.push_back(
+        {"traffic_follows_capacity",
+         "the load is a share of the capacity, so more capacity gets more traffic; for equal "
+         "traffic, give workload.arrivals in place of workload.load",
+         "workload.load"});
+  }
+}
+
 }  // namespace
 
 CellPlan cell_of(const ScenarioOptions& options, Scenario scenario) {
@@ -65,8 +80,7 @@ std::vector<Metric> ask_of_cells(std::span<CellPlan> cells, const std::string& m
   const std::vector<Requirement> required = parse_requirements("--require", bounds, scenarios);
   const std::vector<Metric> asked = parse_metrics(metrics, scenarios);
   for (CellPlan& cell : cells) {
-    ask_for_metrics(cell.scenario, asked);
-    require_bounds(cell.scenario, required);
+    require_bounds(cell.scenario, required, asked);
     std::vector<std::string>& arguments = cell.spec.arguments;
     for (const Metric& each : asked) {
       if (changes_workload(each)) arguments.insert(arguments.end(), {"--metrics", each.name});
@@ -90,6 +104,7 @@ void share_defaults(std::span<CellPlan> sides) {
         return "null";
       });
   share_duration(sides);
+  note_unequal_traffic(sides);
   for (CellPlan& side : sides) side.describe();
 }
 

@@ -12,7 +12,7 @@ class FailingClients final : public Explainer {
   using Explainer::Explainer;
 
   void end_duration(const MeasuredRun& run) override {
-    const std::set<NodeId>& failing = run.requests.all().failing_clients();
+    const std::set<NodeId>& failing = run.requests.measured().failing_clients();
     clients_.assign(failing.begin(), failing.end());
   }
 

@@ -133,7 +133,7 @@ class CauseSearch {
       const auto without = with ? rerun(faults) : std::nullopt;
       if (!without) return {};
       if (variation == 0) remaining = *without;
-      return {.fails_without = *without >= *with / 2};
+      return {.fails_with = *with / 2 > remaining, .fails_without = *without >= *with / 2};
     };
     return need_of(compare, confirmations) == Need::needed;
   }

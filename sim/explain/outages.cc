@@ -181,8 +181,8 @@ class PartialOutages {
 bool has_failures(const OutageReport& report, const MeasuredRun& run) {
   if (report.outage.failures > 0) return true;
   if (!report.outage.is_final) return false;
-  const AvailabilityTally& open = run.requests.all().open_requests().availability;
-  return report.requests.kind == RequestSet::Kind::all ? run.requests.all().is_down()
+  const AvailabilityTally& open = run.requests.measured().open_requests().availability;
+  return report.requests.kind == RequestSet::Kind::all ? run.requests.measured().is_down()
                                                        : open.good < open.all;
 }
 
@@ -190,11 +190,11 @@ bool has_failures(const OutageReport& report, const MeasuredRun& run) {
 std::uint64_t harm_of(const OutageReport& report, const MeasuredRun& run) {
   const Workload& workload = *run.scenario.workload;
   const RequestSet::Kind kind = report.requests.kind;
-  Wide part = report.outage.requests, whole = run.observer.history().invoked_count();
+  Wide part = report.outage.requests, whole = run.requests.measured().begun();
   if (workload.is_closed_loop() &&
       (kind == RequestSet::Kind::all || kind == RequestSet::Kind::client)) {
     part = static_cast<Wide>(report.outage.downtime().ns);
-    whole = Wide{run.requests.all().requests().throughput.ns} *
+    whole = Wide{run.requests.measured().requests().throughput.ns} *
             (kind == RequestSet::Kind::client ? workload.clients : 1);
   }
   return MetricValue::quotient(MetricUnit::share, part, whole).value;
@@ -209,23 +209,33 @@ class Outages final : public Explainer, public RunListener {
 
   void line(const HistoryLine& line) override {
     const Outage* ended = line.what() == RequestEvent::succeeded ? &outages_.last_ended() : nullptr;
-    const Duration slowest_success = run_.observer.metrics().all().requests().answered.max();
-    partial_outages_.record(line, ended, slowest_success);
-    if (line.what() == RequestEvent::failed) count_failure(line.failure, {line, slowest_success});
+    if (line.operation->invoked >= run_.scenario.measured_from()) {
+      const Duration slowest = measured_.requests().answered.max();
+      partial_outages_.record(line, ended, slowest);
+      if (line.what() == RequestEvent::failed) count_failure(line.failure, {line, slowest});
+    }
     if (ended == nullptr) return;
     EndedOutage& longest = ended->is_first ? first_ : longest_later_;
     if (ended->downtime() > longest.outage.downtime()) longest = {*ended, failures_since_success_};
     failures_since_success_.clear();
   }
 
-  OccurrenceMask wants() const override {
-    return mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed) |
-           mask_of(OccurrenceKind::booted);
-  }
+  // A node forgets the voters that it knew only after the listeners have seen it boot.
+  OccurrenceMask wants() const override { return mask_of(OccurrenceKind::booted); }
   void see(const Occurrence& seen, const World& /*world*/) override {
-    keep_voters();
-    last_seen_at_ = seen.at;
-    if (seen.what != OccurrenceKind::stated) return;
+    const std::size_t group = run_.observer.group_of(seen.node);
+    if (!run_.observer.voters()[group].counts_all(seen.node))
+      (voters_since_[seen.at] = run_.observer.voters())[group].forget(seen.node);
+  }
+
+  FactSet wanted_facts() const override {
+    FactSet wanted = Voters::interests();
+    return wanted |= facts<Downloaded, Elected, CommandAnswered>();
+  }
+  void hear(const StatedFact& seen) override {
+    const std::uint64_t changes = run_.observer.connectivity_changes();
+    if (std::exchange(connectivity_changes_, changes) != changes)
+      voters_since_[seen.at] = run_.observer.voters();
     const auto* chunk = seen.fact->get_if<Downloaded>();
     if (chunk == nullptr) return;
     Download& download = downloads_[seen.node];
@@ -235,12 +245,11 @@ class Outages final : public Explainer, public RunListener {
   }
 
   void end_duration(const MeasuredRun& run) override {
-    keep_voters();
     const Time now = run.world.now();
     add(outages_.longest(now));
     // The wait for a service to boot must not hide what happened later.
     add(outages_.longest_after_first_success(now));
-    if (run.requests.all().is_down()) {
+    if (run.requests.measured().is_down()) {
       add(outages_.ongoing(now));
       down_since_ = outages_.ongoing(now)->from;
       final_blockages_ = blockages_at(run, now, run.observer.voters());
@@ -280,13 +289,6 @@ class Outages final : public Explainer, public RunListener {
     }
   }
 
-  // The voters change after the listeners have seen the occurrence that changes them.
-  void keep_voters() {
-    const std::uint64_t changes = run_.observer.connectivity_changes();
-    if (std::exchange(connectivity_changes_, changes) != changes)
-      voters_since_.insert_or_assign(last_seen_at_, run_.observer.voters());
-  }
-
   void add(const std::optional<Outage>& outage) {
     const auto is_same = [&](const OutageReport& each) { return each.outage.from == outage->from; };
     if (!outage || std::ranges::any_of(reports_, is_same)) return;
@@ -317,7 +319,8 @@ class Outages final : public Explainer, public RunListener {
   }
 
   // It has taken each line before the listeners get it.
-  const OutageTracker& outages_ = run_.observer.metrics().all().outages();
+  const RequestTally& measured_ = run_.observer.metrics().measured();
+  const OutageTracker& outages_ = measured_.outages();
   PartialOutages partial_outages_{run_.scenario};
   FailureCounts failures_since_success_;
   EndedOutage first_;
@@ -325,7 +328,6 @@ class Outages final : public Explainer, public RunListener {
   std::map<NodeId, Download> downloads_;  // Has the latest of each node.
   std::map<Time, std::vector<Voters>> voters_since_{{Time{}, run_.observer.voters()}};
   std::uint64_t connectivity_changes_ = 0;
-  Time last_seen_at_;
 
   std::vector<OutageReport> reports_;
   std::optional<Time> down_since_;

@@ -165,7 +165,7 @@ class SlowRequestMeter::Walk {
       back_to(std::max(first.there.sent, since), TimeSpent::retrying, node);
       step = first.there.sent_in;
     }
-    // The request has gone on after an optional call, which it had waited for in vain.
+    // The request has gone on after a call that it had waited for in vain.
     if (const Attempt* failed =
             request != nullptr ? last_failed_call(*request, node, since) : nullptr) {
       const Attempt& first = first_attempt_like(*failed, since);
@@ -173,7 +173,8 @@ class SlowRequestMeter::Walk {
       return explain_stay(node, request, since, first.there.sent_in, queued);
     }
     // The node has told how long the request waited, but not when. The sums are the same.
-    back_to(saturating_add(since, queued), TimeSpent::working, node);
+    // A client does no work.
+    if (request != nullptr) back_to(saturating_add(since, queued), TimeSpent::working, node);
     back_to(since, TimeSpent::waiting, node);
   }
 
@@ -181,8 +182,8 @@ class SlowRequestMeter::Walk {
   const Attempt* last_failed_call(const RequestId& request, NodeId node, Time since) const {
     const Attempt* last = nullptr;
     for (const Attempt& each : trace_.attempts) {
-      if (each.sender == node && each.parent == request && each.request != request &&
-          !each.succeeded_in && since <= each.there.sent && each.there.sent < now_)
+      if (each.sender == node && each.parent == request && !each.succeeded_in &&
+          since <= each.there.sent && each.there.sent < now_)
         last = &each;
     }
     return last;
@@ -389,7 +390,8 @@ void SlowRequestMeter::see_answer_sent(const Occurrence& seen, const World& worl
   Attempt* best = nullptr;
   for (std::uint32_t at = member->first_copy; at != none; at = attempts[at].next_copy) {
     Attempt& each = attempts[at];
-    if (each.there.received > seen.at || each.back.receiver) continue;
+    const bool shares_an_end = each.there.receiver == seen.node || each.sender == seen.peer;
+    if (each.there.received > seen.at || each.back.receiver || !shares_an_end) continue;
     if (best == nullptr || mismatch(each) < mismatch(*best)) best = &each;
   }
   if (best == nullptr) return;

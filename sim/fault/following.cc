@@ -1,6 +1,7 @@
 #include "sim/fault/following.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
@@ -113,14 +114,31 @@ std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence
   return changed;
 }
 
+// Narrows a staggered crash to the nodes that it has reached, from the first of them on.
+static void narrow_to_crashed_nodes(Crash& crash, Fault& fault) {
+  std::vector<NodeId> crashed;
+  for (const auto& [node, offset] : std::views::zip(nodes_of(crash.nodes), crash.offsets)) {
+    if (!fault.lasts || offset < *fault.lasts) crashed.push_back(node);
+  }
+  crash.nodes = Selector::of(crashed);
+  if (crashed.empty()) return;
+  const Duration first = std::ranges::min(crash.offsets);
+  fault.at += first;
+  if (fault.lasts) *fault.lasts -= first;
+}
+
 std::string describe_fault(Fault fault, const NodeNames& names) {
+  auto* const crash = fault.action.get_if<Crash>();
+  const bool is_staggered = crash != nullptr && !crash->offsets.empty();
+  if (is_staggered) narrow_to_crashed_nodes(*crash, fault);
   std::vector<std::vector<NodeId>> targets;
   for_each_selector(fault.action, [&](Selector& each) { targets.push_back(nodes_of(each)); });
   constexpr std::size_t max_named_nodes = 3;  // A longer list would swamp the sentence.
   const bool names_targets =
       targets.size() == 1 && !targets[0].empty() && targets[0].size() <= max_named_nodes;
-  const auto* crash = fault.action.get_if<Crash>();
   std::string place = names_targets ? Sentence(" of {}", targets[0]).brief(names) : "";
+  if (is_staggered && targets[0].size() != 1)
+    place += targets[0].empty() ? " of no node" : " one by one, beginning";
   if (const auto* stop = fault.action.get_if<GracefulStop>(); stop && !stop->version.empty())
     place += formatted(" (back as {})", in_quotes(stop->version));
   if (const auto* link = fault.action.get_if<LinkDown>())

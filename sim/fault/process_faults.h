@@ -52,7 +52,8 @@ struct Crash {
               },
               "all unflushed records survive"),
       field("stagger", &Crash::stagger,
-            "Each node crashes at a random time within this interval; 0s crashes all at once.")
+            "Each node crashes at a random time within this interval, unless the fault has ended "
+            "by then; 0s crashes all at once.")
           .at_least(0)
           .only_if([](auto& c,
                       const FaultFacts& facts) { return c.offsets.empty() || facts.is_recorded; },

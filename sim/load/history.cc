@@ -30,7 +30,8 @@ HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
     }
     session.open = true;
     session.relays.clear();
-    session.last_receiver = session.owing_server = {};
+    session.silent_receivers.clear();
+    session.owing_server = {};
     session.current.number = invoked_count_;
     session.current.client = begun->request.client;
     session.current.request = begun->request;
@@ -78,8 +79,8 @@ HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
   if (session.owing_server &&
       heard.at - session.owing_since > session.owing_since - session.current.invoked) {
     line.failure.peer = session.owing_server;
-  } else if (session.last_receiver) {
-    line.failure.peer = session.last_receiver;
+  } else if (!session.silent_receivers.empty()) {
+    line.failure.peer = session.silent_receivers.back();
   }
   return line;
 }
@@ -93,7 +94,14 @@ HistoryRecorder::Session* HistoryRecorder::open_session_of(const RequestId& requ
 }
 
 void HistoryRecorder::note_arrival(const RequestId& request, NodeId server) {
-  if (Session* session = open_session_of(request)) session->last_receiver = server;
+  Session* session = open_session_of(request);
+  if (session == nullptr) return;
+  std::erase(session->silent_receivers, server);
+  session->silent_receivers.push_back(server);
+}
+
+void HistoryRecorder::note_arrival_of_answer(const RequestId& request, NodeId server) {
+  if (Session* session = open_session_of(request)) std::erase(session->silent_receivers, server);
 }
 
 void HistoryRecorder::note_passing_on(const RequestId& request, NodeId from, NodeId to, Time at) {

@@ -47,8 +47,9 @@ class HistoryRecorder {
   // client, the history names the server behind the proxy as the one that answered.
   void note_relayed_answer(const RequestId& request, std::int64_t value, NodeId from, NodeId proxy);
   // Notes that a server has got a request from its client. If that times out, the history names the
-  // last such server, and not one that a retry has failed to reach.
+  // last such server whose answer has not come, and not one that a retry has failed to reach.
   void note_arrival(const RequestId& request, NodeId server);
+  void note_arrival_of_answer(const RequestId& request, NodeId server);
   // A server that a request was passed on to takes that place, if it has owed its answer for most
   // of the request's time. So a healthy server behind a frozen proxy gets no blame.
   void note_passing_on(const RequestId& request, NodeId from, NodeId to, Time at);
@@ -105,9 +106,9 @@ class HistoryRecorder {
   };
   struct Session {
     ClientOperation current;
-    std::vector<RelayedAnswer> relays;  // These belong to `current`, and are in time order.
-    NodeId last_receiver;               // See note_arrival().
-    NodeId owing_server;                // See note_passing_on().
+    std::vector<RelayedAnswer> relays;     // These belong to `current`, and are in time order.
+    std::vector<NodeId> silent_receivers;  // See note_arrival(). The latest comes last.
+    NodeId owing_server;                   // See note_passing_on().
     Time owing_since;
     std::size_t kept_index = 0;
     bool open = false;

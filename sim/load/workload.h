@@ -413,7 +413,8 @@ struct Workload {
       field(
           "measure_from", &Workload::measure_from,
           "The end of the warm-up. Every metric that takes the tag `from` begins no earlier, "
-          "also in a bound, unless its tag `to` ends it by then. With null, all requests count.")};
+          "also in a bound, unless its tag `to` ends it by then. So do outages, and the metrics of "
+          "requests that replicas and inference servers have. With null, all requests count.")};
 };
 bool read(const Value& v, Workload& out, Reader& r, const Limits& limits = {});
 void write_json(JsonWriter& w, const Workload& v);

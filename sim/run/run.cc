@@ -311,7 +311,10 @@ class Runner final : public RunExtension {
   }
 
   MetricValues read_meters() {
-    return observer_.checks().measure(world_.now(), world_.last_event());
+    MetricValues values = observer_.checks().measure(world_.now(), world_.last_event());
+    if (options_.is_recorded())
+      report_.findings = observer_.checks().findings(world_.now(), scenario_.node_names());
+    return values;
   }
 
   void run_later_phases() {
@@ -355,8 +358,6 @@ class Runner final : public RunExtension {
     // The meters and the history are read first, because finish_checks() frees them.
     report_.add(operator_commands_.end_run());
     report_.add(measurement_.end_run(metered_ ? std::move(*metered_) : read_meters()));
-    if (options_.is_recorded())
-      report_.findings = observer_.checks().findings(world_.now(), scenario_.node_names());
     report_.add(finish_checks());
     ProgramRemarks programs = program_logs_.remarks();
     report_.add(program_logs_.report(programs));

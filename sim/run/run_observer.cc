@@ -216,6 +216,9 @@ FactSet RunObserver::own_facts() const {
   if (names_receivers_ && seen.payload.type == Pools::request_type) {
     const RequestId& request = world.pools().requests()[seen.payload.slot].id;
     if (seen.peer == request.client) history_.note_arrival(request, seen.node);
+  } else if (names_receivers_ && seen.payload.type == Pools::answer_type) {
+    const RequestId& request = world.pools().answers()[seen.payload.slot].request;
+    if (seen.node == request.client) history_.note_arrival_of_answer(request, seen.peer);
   }
   if (history_.keeps_operations() && seen.payload.type == Pools::answer_type &&
       group_of_[seen.node.value] != client_group_) {

@@ -52,6 +52,13 @@ bool derive_late_defaults(const Value& file, Scenario& s, const Value* earlier_t
          await_servers(file, s, r);
 }
 
+// Whether the user has made a claim that fresh keys could make true, as on stale reads.
+static bool needs_contention(const Scenario& s) {
+  const auto has_bound = [&](const MetricInfo& each) { return has_bound_on(each, s); };
+  return (s.check.linearizable && !s.check.linearizable->as_promised) ||
+         std::ranges::any_of(meter_metrics(s.node_groups()), has_bound);
+}
+
 void turn_on_final_reads(Scenario& s) {
   if (s.client_count() == 0 || !s.open_keys.final_reads || s.workload->final_reads) return;
   Workload& workload = *s.workload;
@@ -64,7 +71,7 @@ void turn_on_final_reads(Scenario& s) {
     return;
   workload.final_reads.emplace();
   if (!s.open_keys.write_once || workload.script || workload.keys > 1 ||
-      workload.operations.write == 0 || shows_overwritten_losses(s))
+      workload.operations.write == 0 || shows_overwritten_losses(s) || needs_contention(s))
     return;
   Workload fresh = workload;
   fresh.write_once = true;

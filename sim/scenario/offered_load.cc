@@ -181,6 +181,15 @@ std::string load_of(const Scenario& scenario) {
          " jobs a second are asked for and " + per_second(jobs.capacity) + " can be done";
 }
 
+bool does_traffic_follow_capacity(const Scenario& a, const Scenario& b) {
+  const OfferedLoad x = offered_load(a), y = offered_load(b);
+  const auto per_mille = [](const OfferedLoad& jobs) {
+    return (jobs.offered * 1000 + jobs.capacity / 2) / jobs.capacity;
+  };
+  return x.known() && y.known() && x.offered != y.offered && x.capacity != y.capacity &&
+         per_mille(x) == per_mille(y);
+}
+
 std::optional<Note> overload_warning(const Scenario& scenario) {
   const OfferedLoad jobs = offered_load(scenario);
   if (!jobs.known() || jobs.offered < jobs.capacity) return std::nullopt;

@@ -153,6 +153,7 @@ std::vector<Group> Scenario::node_groups() const {
   const auto add = [&](const std::string& group_name, std::uint32_t count) {
     Group& group = all.emplace_back();
     group.name = group_name;
+    group.measured_from = measured_from();
     for (std::uint32_t i = 0; i < count; ++i) group.nodes.push_back({next++});
   };
   for (const NodeGroup& group : groups) {

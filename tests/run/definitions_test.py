@@ -4,6 +4,7 @@ import json
 import pytest
 
 import simulator
+from notes import require_finding
 
 pytestmark = pytest.mark.gate
 
@@ -169,3 +170,87 @@ def test_utilisation_and_the_rates_of_tiers_leave_out_the_warm_up(folder):
                      "workers_utilisation,web.goodput,db.offered_load")["metrics"]
     assert metrics["workers_utilisation"] == pytest.approx(0.1, rel=0.02)
     assert (metrics["web.goodput"], metrics["db.offered_load"]) == (pytest.approx(100, rel=0.01), 0)
+
+
+SHARDS = {"duration": "15s",
+          "nodes": {"low": {"count": 3, "algorithm": "raft"},
+                    "high": {"count": 3, "algorithm": "raft"},
+                    "router": {"algorithm": "shard_router", "members": ["low", "high"],
+                               "config": {"sharding": "range"}}},
+          "workload": {"target": "router", "arrivals": {"poisson": "50/s"}, "keys": 200}}
+
+
+@pytest.mark.needs("raft", "placement")
+@pytest.mark.parametrize("fault", [{"latency": {"add": "4s", "to": "low"}}, {"disk_stall": "low"}])
+def test_one_shard_does_not_hide_the_failover_of_another(fault, folder):
+    scenario = SHARDS | {"faults": [{"at": "5s", "for": "4s", **fault}]}
+    told = answer(folder, scenario, "--require", "failover_time<1s", code=3)
+    assert 3.5 * SECOND < told["metrics"]["failover_time_ns"] < 4.5 * SECOND
+
+
+@pytest.mark.needs("raft", "placement")
+def test_the_time_of_slow_requests_is_not_booked_at_the_client(folder):
+    scenario = SHARDS | {"faults": [{"at": "5s", "for": "4s", "cut": {"from": "router", "to": 2}}]}
+    parts = answer(folder, scenario)["slowest"]["parts"]
+    assert not [each for each in parts if each["place"] == "client" and each["spent"] != "retrying"]
+
+
+@pytest.mark.needs("raft")
+def test_a_server_that_has_redirected_a_request_gets_no_blame(folder):
+    scenario = RAFT | {"workload": {"arrivals": {"poisson": "20/s"}, "timeout": "1s"},
+                       "faults": [{"at": "2s", "for": "5s",
+                                   "cut": {"from": "client", "to": "leader"}}]}
+    told = answer(folder, scenario)
+    leader = require_finding(told, "leaders_elected")["last"]
+    assert told["failures"][0]["top_server"] == leader
+
+
+@pytest.mark.needs("raft")
+def test_the_findings_and_the_phases_leave_out_the_warm_up(folder):
+    scenario = {"nodes": {"db": {"count": 3, "algorithm": "raft", "config": {"like": "etcd"}}},
+                "workload": {"start": "0s", "measure_from": "3s", "timeout": "500ms",
+                             "arrivals": {"poisson": "50/s"}},
+                "faults": [{"at": "6s", "for": "1s", "latency": {"add": "1ms"}}]}
+    told = answer(folder, scenario)
+    assert "outage" not in [each["code"] for each in told["findings"]]
+    assert (told["phases"][0]["from_ns"], told["phases"][0]["failed"]) == (3 * SECOND, 0)
+
+
+@pytest.mark.needs("raft")
+def test_a_staggered_crash_is_told_with_the_nodes_that_it_has_reached(folder):
+    crash = {"at": "3s", "for": "1s", "crash": {"nodes": [1, 2], "offsets": ["2s", "500ms"]}}
+    (folder / "s.json").write_text(json.dumps(RAFT | {"faults": [crash]}))
+    assert "crash of n2 at 3.500 s for 500 ms" in simulator.ballast("run", "s.json").stdout
+
+
+WEAK_STORE = {"duration": "5s",
+              "nodes": {"db": {"count": 3, "algorithm": "quorum_store",
+                               "config": {"n": 3, "r": 1, "w": 1, "conflicts": "last_write_wins"}}},
+              "workload": {"clients": 3, "operations": {"read": 1, "write": 1},
+                           "arrivals": {"poisson": "200/s"}}}
+
+
+@pytest.mark.needs("replication")
+def test_the_latency_of_writes_leaves_out_the_warm_up(folder):
+    scenario = WEAK_STORE | {"faults": [{"at": "0s", "for": "3s", "latency": {"add": "20ms"}}]}
+    answer(folder, scenario, "--require", "write_latency<20ms", code=3)
+    answer(folder, scenario, "--require", "write_latency<20ms", "--set", "measure_from=4s")
+
+
+@pytest.mark.needs("replication")
+@pytest.mark.parametrize("claim, code", [({"check": [{"linearizable": "register"}]}, 1),
+                                         ({"expect": {"stale_reads": 0}}, 3)])
+def test_a_bound_on_lost_writes_hides_no_other_failure(claim, code, folder):
+    answer(folder, WEAK_STORE | claim, code=code)
+    answer(folder, WEAK_STORE | claim, "--require", "lost_writes=0", code=code)
+
+
+@pytest.mark.needs("replication")
+def test_a_split_brain_at_the_end_does_not_show_that_no_write_is_lost(folder):
+    scenario = {"nodes": {"replica": {"count": 3, "algorithm": "replica",
+                                      "config": {"scheme": "asynchronous"}},
+                          "monitor": {"count": 3, "algorithm": "replica_monitor"}},
+                "workload": {"clients": 4, "arrivals": {"poisson": "200/s"}}, "check": [],
+                "faults": [{"at": "3s", "partition": [[1], [2, 3, 4, 5, 6]]}],
+                "expect": {"lost_writes": 0}}
+    assert answer(folder, scenario, code=2)["reasons"][0]["code"] == "servers_disagree"

@@ -33,7 +33,7 @@ constexpr MetricInfo unclean_elections{
 // Takes the clients' point of view, so the metrics mean the same for all schemes.
 class CostMeter final : public Meter {
  public:
-  explicit CostMeter(std::span<const Group> groups) {
+  explicit CostMeter(std::span<const Group> groups) : measured_from_(groups.back().measured_from) {
     for (const Group& group : groups) {
       const bool counts = group.algorithm.empty() || group.algorithm == "replica" ||
                           group.algorithm == "quorum_store";
@@ -46,8 +46,8 @@ class CostMeter final : public Meter {
     to.messages(this);
   }
 
-  void sent(NodeId from, NodeId to, Time, std::optional<Time>) override {
-    messages_ += from != to && on_data_path_[from] && on_data_path_[to];
+  void sent(NodeId from, NodeId to, Time at, std::optional<Time>) override {
+    messages_ += at >= measured_from_ && from != to && on_data_path_[from] && on_data_path_[to];
   }
   void on(const Invoked& invoked, const StatedFact& heard) {
     if (invoked.operation != Operation::read && invoked.operation != Operation::work)
@@ -60,16 +60,13 @@ class CostMeter final : public Meter {
     if (open.call.operation == Operation::work)
       return;  // A job goes to a service before the store.
     const bool is_read = open.call.operation == Operation::read;
-    if (returned.outcome != Completion::ok) {
-      ++(is_read ? failed_reads_ : failed_writes_);
-      return;
+    const bool has_succeeded = returned.outcome == Completion::ok;
+    if (open.at >= measured_from_) {
+      if (has_succeeded) (is_read ? reads_ : writes_).push_back(heard.at - open.at);
+      (is_read ? failed_reads_ : failed_writes_) += !has_succeeded;
+      stale_ += has_succeeded && is_read && is_stale(returned.value, open);
     }
-    if (is_read) {
-      reads_.push_back(heard.at - open.at);
-      stale_ += is_stale(returned.value, open);
-      return;
-    }
-    writes_.push_back(heard.at - open.at);
+    if (is_read || !has_succeeded) return;
     Writes& of_value = writes_of_[{open.call.key, open.call.value}];
     --of_value.unanswered;
     if (open.call.operation == Operation::cas && returned.value == 0) return;
@@ -126,6 +123,7 @@ class CostMeter final : public Meter {
     return middle < successes.size() ? successes[middle] : Duration{MetricValue::most};
   }
 
+  Time measured_from_;
   PerNode<std::uint8_t> on_data_path_;
   FlatMap<SessionKey, Open> open_;
   FlatMap<std::uint64_t, EventId> last_write_;  // by key: the latest start of a completed write

@@ -56,6 +56,7 @@ struct Group {
   bool states_leader = false;              // See NodeGroup::states_leader().
   std::optional<BlackBox> black_box = {};  // See Traits.
   NodeId operators_client = {};  // This client sends the commands for a black box that has one.
+  Time measured_from = {};       // The warm-up ends then. A meter of requests leaves it out.
 
   // The options of one of the nodes as the scenario gives them, without the effects of connect().
   // Null if they have another type.

@@ -20,14 +20,32 @@ ClientMetrics::ClientMetrics(const Scenario& scenario, bool splits_at_faults)
     if (tally_by_selection_.try_emplace(each.selection(), tallies_.size()).second)
       tallies_.emplace_back(selection_of(each.selection(), scenario), availability);
   }
+  for (const NodeGroup& group : scenario.groups) {
+    if (!group.forwards() || !group.traits().splits_keys || !scenario.workload) continue;
+    classes_.emplace(scenario);
+    writes.has_only_writes = std::ranges::any_of(operations_of(*scenario.workload), is_write);
+    shards_.resize(std::max(shards_.size(), group.members.size()), {writes, availability});
+  }
   if (!splits_at_faults || scenario.faults.empty()) return;
   const RequestSelection not_yet{.span = {Time::max(), Time::max()}};
-  phases_ = {{}, {not_yet}, {not_yet}};
+  phases_ = {{selection_of("", scenario)}, {not_yet}, {not_yet}};
+}
+
+RequestTally* ClientMetrics::shard_of(const ClientOperation& op) {
+  const auto shard = classes_ ? classes_->class_of(op.operation, op.key).shard : std::nullopt;
+  return shard && *shard < shards_.size() ? &shards_[*shard] : nullptr;
+}
+
+std::vector<const RequestTally*> ClientMetrics::witnesses_of_leaders() const {
+  std::vector<const RequestTally*> witnesses{writes().begun() > 0 ? &writes() : &measured()};
+  for (const RequestTally& each : shards_) witnesses.push_back(&each);
+  return witnesses;
 }
 
 void ClientMetrics::record(const HistoryLine& line, const FaultsSoFar& faults) {
   const ClientOperation& op = *line.operation;
   for (RequestTally& each : tallies_) each.record(line);
+  if (RequestTally* shard = shard_of(op)) shard->record(line);
   OperationTally& tally = operations_[op.operation];
   if (line.invocation) {
     ++tally.invoked;
@@ -63,7 +81,8 @@ Time ClientMetrics::end_of_faults(std::span<const FaultPeriod> periods) {
   if (during.from == Time::max()) {
     const auto first = std::ranges::find_if(faults.firings, &FaultRecord::fired);
     if (first == faults.firings.end()) return;
-    phases_[0].selection.span.to = during.from = first->fault.at;
+    phases_[0].selection.span.to = during.from =
+        std::max(first->fault.at, scenario_->measured_from());
   }
   const Time end = std::max(during.from, end_of_faults(faults.periods));
   // A further fault makes what came after the earlier ones a part of the middle phase.
@@ -86,14 +105,17 @@ void ClientMetrics::end_duration(Time now, Time workload_start, const FaultsSoFa
   }
   begun_ = all().begun();
   has_duration_ended_ = true;
-  for (RequestTally& each : tallies_)
-    each.end_duration(now, asking, begun_, workload && workload->may_be_over(now));
+  for (std::vector<RequestTally>* some : {&tallies_, &shards_}) {
+    for (RequestTally& each : *some)
+      each.end_duration(now, asking, begun_, workload && workload->may_be_over(now));
+  }
   if (!phases_.empty()) split_at_faults(faults);
   for (SelectedRequests& each : phases_) each.close(asking);
 }
 
 void ClientMetrics::give_up(const ClientOperation& op, Time now, RequestTally::Guess guess) {
   for (RequestTally& each : tallies_) each.give_up(op, now, guess);
+  if (RequestTally* shard = shard_of(op)) shard->give_up(op, now, guess);
   if (guess == RequestTally::Guess::fails)
     add_to_phases(op, {FailureCause::of(FailureReason::unfinished), op.client});
 }

@@ -1,5 +1,5 @@
-// Keeps a tally of all requests of a run, one of the writes, and one for each selection that a
-// metric names. A copy goes on from where the original stands.
+// Keeps a tally of all requests of a run, one of the writes, one for each shard, and one for each
+// selection that a metric names. A copy goes on from where the original stands.
 #pragma once
 
 #include <map>
@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/run/liveness/request_classes.h"
 #include "sim/run/metrics/request_tally.h"
 #include "sim/run/run.h"
 
@@ -34,6 +35,9 @@ class ClientMetrics {
   const RequestTally& of(const Metric& metric) const {
     return tallies_[tally_by_selection_.at(metric.selection())];
   }
+  // Returns the requests that show whether leaders serve: the writes, or without any the others.
+  // Each shard has its own, because the successes of one say nothing about another.
+  std::vector<const RequestTally*> witnesses_of_leaders() const;
   const std::map<Operation, OperationTally>& operations() const { return operations_; }
   // Returns the requests before the first fault, from then to the end of the last, and after it.
   // The list is empty unless the constructor was told to split, and a fault has fired.
@@ -44,6 +48,8 @@ class ClientMetrics {
   bool has_awaited_requests() const { return all().requests().count() < all().begun(); }
 
  private:
+  // Returns null if the service has no shards.
+  RequestTally* shard_of(const ClientOperation& op);
   void split_at_faults(const FaultsSoFar& faults);
   // Returns Time::max() while a fault holds.
   Time end_of_faults(std::span<const FaultPeriod> periods);
@@ -54,6 +60,8 @@ class ClientMetrics {
   Time last_fault_end_;
   std::vector<RequestTally> tallies_;
   std::map<std::string, std::size_t> tally_by_selection_{{"", 0}};
+  std::optional<RequestClasses> classes_;
+  std::vector<RequestTally> shards_;
   std::vector<SelectedRequests> phases_;
   std::map<Operation, OperationTally> operations_;
   Time first_invocation_ = Time::max();

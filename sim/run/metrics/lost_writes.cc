@@ -90,6 +90,11 @@ MetricValue lost_write_count(const MeasuredRun& run, const Metric&) {
   if (run.world.now() < *reads->at || losses.unsettled_keys > 0)
     return limit.because("final_reads_incomplete", "the final reads have left out written keys",
                          "the clients and the store must be up for these reads");
+  if (losses.disputed_keys > 0 &&
+      std::ranges::any_of(run.observer.checks().faults().periods(), &FaultPeriod::is_open))
+    return limit.because("servers_disagree",
+                         "a fault still stands, and only some servers have some of the writes",
+                         "let the faults end before the final reads");
   if (!shows_overwritten_losses(scenario))
     return limit.because("writes_overwritten", "a write may have been lost and then overwritten",
                          "set workload.write_once");
@@ -102,7 +107,7 @@ const RegisterMetric lost_writes_metric(
               .summary =
                   "The acknowledged writes that the final reads miss at every server. Asking "
                   "for it turns on workload.final_reads, and workload.write_once if the "
-                  "workload chooses no keys."},
+                  "workload chooses no keys, and no other claim of yours needs shared ones."},
      .rank = 80,
      .needs = MetricNeeds::final_reads,
      .covers_later_phases = true,

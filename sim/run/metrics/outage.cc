@@ -26,16 +26,10 @@ const RequestTally& selected_requests(const ClientMetrics& all, const Metric& me
   return all.of(metric);
 }
 const RequestTally& write_requests(const ClientMetrics& all, const Metric&) { return all.writes(); }
-// A workload without writes has only its other requests to show whether the leader serves.
-const RequestTally& witnesses_of_leader(const ClientMetrics& all, const Metric&) {
-  return all.writes().begun() > 0 ? all.writes() : all.measured();
-}
 
-// Returns the longest downtime of those requests, and nothing if there were no requests. Like an
-// open request, the outage at the end of the run counts as it would end.
-template <auto Pick>
-MetricValue longest_outage(const MeasuredRun& run, const Metric& metric) {
-  const RequestTally& requests = Pick(run.requests, metric);
+// Returns the longest downtime of the requests, and nothing if there were none. Like an open
+// request, the outage at the end of the run counts as it would end.
+MetricValue outage_of(const RequestTally& requests, const MeasuredRun& run, const Metric& metric) {
   if (const std::optional<Outage>& longest = requests.longest_outage()) {
     if (requests.is_down()) return unfinished_outage(longest->downtime());
     const Outage last = requests.final_outage(run.world.now(), /*may_be_over=*/false).outage;
@@ -47,10 +41,10 @@ MetricValue longest_outage(const MeasuredRun& run, const Metric& metric) {
 }
 
 // Does the same, but follows an outage that is under way until it ends or exceeds the bound.
-template <auto Pick>
-MetricValue follow_outage(const MeasuredRun& run, Continuation& copy, const Requirement& bound) {
-  const RequestTally& requests = Pick(copy.simulation().observer.metrics(), bound.metric);
-  if (!requests.longest_outage()) return longest_outage<Pick>(run, bound.metric);
+// The `requests` are those of the copy.
+MetricValue followed_outage_of(const RequestTally& requests, const MeasuredRun& run,
+                               Continuation& copy, const Requirement& bound) {
+  if (!requests.longest_outage()) return outage_of(requests, run, bound.metric);
   const auto last = [&] {
     return requests.final_outage(copy.now(), run.scenario.workload->may_be_over(copy.now()));
   };
@@ -60,6 +54,17 @@ MetricValue follow_outage(const MeasuredRun& run, Continuation& copy, const Requ
   const Duration length = std::max(requests.longest_outage()->downtime(), last().outage.downtime());
   if (!last().has_ended) return unfinished_outage(length);
   return last().outlasts_workload ? outlasting_workload(length) : MetricValue::exact(length);
+}
+
+template <auto Pick>
+MetricValue longest_outage(const MeasuredRun& run, const Metric& metric) {
+  return outage_of(Pick(run.requests, metric), run, metric);
+}
+
+template <auto Pick>
+MetricValue follow_outage(const MeasuredRun& run, Continuation& copy, const Requirement& bound) {
+  return followed_outage_of(Pick(copy.simulation().observer.metrics(), bound.metric), run, copy,
+                            bound);
 }
 
 // `leaders` are those of the run or of its copy. A failover that begins after the run is left out,
@@ -78,17 +83,19 @@ MetricValue time_without_leader(const MeasuredRun& run, const LeaderTimeline& le
 }
 
 // If either is only a lower limit, so is the result.
-MetricValue longer_of(const MetricValue& leaderless, const MetricValue& write_outage) {
-  if (!write_outage.is_observed()) return leaderless;
-  MetricValue longer = leaderless.is_exact() ? write_outage : leaderless;
-  longer.value = std::max(leaderless.value, write_outage.value);
+MetricValue longer_of(const MetricValue& known, const MetricValue& outage) {
+  if (!outage.is_observed()) return known;
+  MetricValue longer = known.is_exact() ? outage : known;
+  longer.value = std::max(known.value, outage.value);
   return longer;
 }
 
 MetricValue failover_time(const MeasuredRun& run, const Metric& metric) {
   if (!run.service.has_had_leader()) return no_leader_observed();
-  return longer_of(time_without_leader(run, run.observer.leaders(), run.world.now()),
-                   longest_outage<witnesses_of_leader>(run, metric));
+  MetricValue longest = time_without_leader(run, run.observer.leaders(), run.world.now());
+  for (const RequestTally* each : run.requests.witnesses_of_leaders())
+    longest = longer_of(longest, outage_of(*each, run, metric));
+  return longest;
 }
 
 MetricValue follow_failover(const MeasuredRun& run, Continuation& copy, const Requirement& bound) {
@@ -99,8 +106,10 @@ MetricValue follow_failover(const MeasuredRun& run, Continuation& copy, const Re
   while (!leaderless().is_exact() && leaderless().value <= bound.bound &&
          copy.step_towards(bound.as_duration()))
     continue;
-  const MetricValue write_outage = follow_outage<witnesses_of_leader>(run, copy, bound);
-  return longer_of(leaderless(), write_outage);
+  MetricValue longest = MetricValue::exact(0);
+  for (const RequestTally* each : copy.simulation().observer.metrics().witnesses_of_leaders())
+    longest = longer_of(longest, followed_outage_of(*each, run, copy, bound));
+  return longer_of(leaderless(), longest);
 }
 
 const RegisterMetric longest_outage_metric(
@@ -130,7 +139,8 @@ const RegisterMetric write_outage_metric(
 const RegisterMetric failover_time_metric(
     {.info = {.name = "failover_time",
               .unit = MetricUnit::duration,
-              .summary = "The longest time without a leader, or write_outage if that is longer; "
+              .summary = "The longest time without a leader, or the write_outage of any shard if "
+                         "that is longer; "
                          "without writes, longest_outage takes that place. A leader is lost when "
                          "it crashes, freezes, steps down or cannot reach a quorum.",
               .shown = MetricShown::after_trouble},

@@ -67,7 +67,8 @@ constexpr MetricInfo preemptions{"preemptions", MetricUnit::count,
 
 class InferenceMeter final : public Meter {
  public:
-  explicit InferenceMeter(std::span<const Group> groups) {
+  explicit InferenceMeter(std::span<const Group> groups)
+      : measured_from_(groups.back().measured_from) {
     for (const Group& group : groups) {
       if (group.algorithm == "inference_server") servers_ += group.nodes.size();
       node_count_ += static_cast<std::uint32_t>(group.nodes.size());
@@ -83,6 +84,7 @@ class InferenceMeter final : public Meter {
 
   void on(const ObjectiveSet& objective, const StatedFact& heard) {
     objective_ = objective;
+    objective_.from = std::max(objective.from, measured_from_);
     nodes_[heard.node].is_client = true;
   }
   void on(const Invoked& f, const StatedFact& heard) {
@@ -168,11 +170,11 @@ class InferenceMeter final : public Meter {
                   "between tokens, and no gap over {}",
                   share_text(good_, whole_.count()), rounded(objective_.first_token),
                   rounded(objective_.between_tokens), rounded(objective_.longest_gap)});
-    if (objective_.from == Time{}) return;
+    if (objective_.from == measured_from_) return;
     findings
         .add("warmup_left_out",
              {"That share and the measured values leave out the warm-up until {}; the "
-              "latency covers the whole run",
+              "latency begins earlier",
               objective_.from})
         .with("until", objective_.from);
   }
@@ -255,6 +257,7 @@ class InferenceMeter final : public Meter {
     out.set(metrics[2], times.quantile({99, 100}));
   }
 
+  Time measured_from_;
   ObjectiveSet objective_;
   PerNode<Node> nodes_;
   std::map<RequestId, RequestId> calls_;  // see DecodeRequested
