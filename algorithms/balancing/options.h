@@ -113,6 +113,7 @@ struct RateLimitOptions {
                  .limits_capacity()
                  .needed(),
              field("burst", &RateLimitOptions::burst, "The size of the bucket, in tokens.")
+                 .limits_capacity()
                  .at_least(1)
                  .at_most(1'000'000)};
 

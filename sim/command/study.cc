@@ -102,7 +102,7 @@ ExitCode Study::finish(Result result, ExitCode code, const ResultTable& table,
     const ExitCode drawn =
         add_picture(result, directory_->path(), picture, draws_picture && is_complete);
     // A picture that nobody has asked for may be missing.
-    if (drawn != ExitCode::unavailable || arguments_.declares("--plot")) code = worse(code, drawn);
+    if (drawn != ExitCode::unavailable || arguments_.has("--plot")) code = worse(code, drawn);
   }
   if (arguments_.has("--quiet") && format_of(arguments_) == Format::text)
     result = {.headline = result.headline, .warnings = result.warnings, .next = result.next};

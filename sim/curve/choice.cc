@@ -84,8 +84,7 @@ void find_ties_and_trade_offs(const std::vector<MeasuredCell>& cells,
     choice.settings[rival].is_tied = !pair.metrics[0].is_better(0, 1);
     for (std::size_t m = 1; m < pair.metrics.size(); ++m) {
       const MetricComparison& each = pair.metrics[m];
-      if (!(each.metric.is_share_of_failures() ? pair.fails_more(0, 1) : each.is_better(1, 0)))
-        continue;
+      if (!pair.is_worse(each, 0, 1)) continue;
       const WideSigned difference = each.values[0].value - each.values[1].value;
       const WideSigned gain = each.metric.higher_is_better ? -difference : difference;
       if (gain > largest[m].gain) largest[m] = {m, rival, gain};

@@ -158,6 +158,21 @@ bool PairedComparison::fails_more(std::size_t a, std::size_t b) const {
           failure_rates_differ(of_a.failed, of_a.count(), of_b.failed, of_b.count()));
 }
 
+// A healthy service also has gaps between its answers. So an outage counts as longer only if it is
+// so by more than a usual request takes.
+bool PairedComparison::is_worse(const MetricComparison& compared, std::size_t a,
+                                std::size_t b) const {
+  const Metric& metric = compared.metric;
+  if (metric.is_share_of_failures() && metric.selection().empty()) return fails_more(a, b);
+  const auto median = [&](std::size_t v) {
+    return WideSigned{variants[v].metrics.requests.answered.quantile({1, 2}).ns} << fine_bits;
+  };
+  const bool is_outage =
+      metric.is_guardrail && metric.unit == MetricUnit::duration && !metric.is_pooled();
+  const WideSigned excess = compared.values[a].value - compared.values[b].value;
+  return compared.is_better(b, a) && (!is_outage || excess >= std::min(median(a), median(b)));
+}
+
 PairedComparison compare_cells(std::span<const MeasuredCell> cells, std::span<const Metric> metrics,
                                Ratio confidence) {
   PairedComparison result;

@@ -41,6 +41,8 @@ struct PairedComparison {
   // Returns whether significantly more requests failed under a than under b. A failed request takes
   // load away, so a's other requests may then be faster for that reason alone.
   bool fails_more(std::size_t a, std::size_t b) const;
+  // Returns whether the metric speaks against a, beside b.
+  bool is_worse(const MetricComparison& compared, std::size_t a, std::size_t b) const;
 };
 
 // REQUIRES cells that were measured together, with these metrics. A single cell gives its values,

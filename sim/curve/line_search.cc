@@ -132,6 +132,8 @@ class CapacitySearch : public LoadBoundary {
     const Bracket known = bracket();
     CurveLine line = cells_.line_of(points(known));
     if (line.capacity == 0) return line;
+    // A load whose runs have not completed their window may be no overload.
+    if (known.first_false && at(*known.first_false).point.invoked == 0) return line;
     line.is_saturated = known.first_false.has_value();
     line.imprecision.of_capacity = is_imprecise();
     line.has_sharp_capacity = !is_imprecise() && cells_.runs_for(effort()) == min_steady_runs;

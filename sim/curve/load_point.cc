@@ -59,7 +59,7 @@ class LoadWindow final : public Recorder {
   }
 
   void line(const HistoryLine& line) override {
-    if (stop) return;
+    if (to) return;
     const ClientOperation& op = *line.operation;
     const Time now = world_->now();
     if (line.invocation) return invoke(now);
@@ -69,13 +69,12 @@ class LoadWindow final : public Recorder {
     const bool is_ok = op.outcome == Completion::ok;
     if (!first_latency_) first_latency_ = is_ok ? waited : Duration{};
     if (!window) return warmup_.ended(op.number - priming_requests_, is_ok, waited);
-    // With faults, an earlier request may have waited for the first election.
-    if (!latest_ || op.invoked >= window->from()) window->add(line);
+    if (!latest_) window->add(line);
   }
 
   // With faults the window ends with the run, whose last sample comes just before.
   void sample(const Sample& sample) override {
-    if (latest_ && window && !stop && sample.to >= *latest_) close(sample.to);
+    if (latest_ && window && !to && sample.to >= *latest_) close(sample.to);
   }
 
   std::int64_t backlog_growth() const { return growth_between(first_in_window_, begun()); }
@@ -210,7 +209,7 @@ class LoadWindow final : public Recorder {
   void close(Time now) {
     to = now;
     add_usage(usage, 1);
-    stop = true;
+    stop = !latest_ || has_given_up;
   }
 
   void add_usage(std::vector<Usage>& sums, std::int64_t sign) const {
@@ -418,7 +417,7 @@ RunRow measure_load(const Scenario& scenario, OfferedLoad load, const LoadPlan& 
   LoadWindow recorder(plan, load, scenario.measured_from());
   RunDemands demands = demands_of(s);
   demands.checks = plan.checks;
-  demands.follows_open_requests = false;
+  demands.follows_open_requests = keeps_its_times(s);
   RunOutcome outcome = run(s, demands, {.recorder = &recorder, .stop = &recorder.stop});
   if (const Time from = start_of_service_metrics(s, recorder); from > s.measured_from()) {
     s.workload->measure_from = from - Time{};
@@ -435,9 +434,12 @@ RunRow measure_load(const Scenario& scenario, OfferedLoad load, const LoadPlan& 
     }
     return row_of(s, outcome, metrics, place);
   }
-  recorder.window->close(*recorder.to, s, outcome);
-  doubt_window(s, *recorder.to - recorder.window->from(), outcome.metrics);
-  if (keeps_its_times(s)) outcome.metrics.steadiness = {};
+  if (keeps_its_times(s)) {
+    recorder.invoked = std::max(recorder.invoked, outcome.metrics.requests.count());
+  } else {
+    recorder.window->close(*recorder.to, s, outcome);
+    doubt_window(s, *recorder.to - recorder.window->from(), outcome.metrics);
+  }
   outcome.verdict = Verdict::held;
   // A longer window does not make the filling of the caches dearer.
   outcome.counters.events -= recorder.priming_events;

@@ -3,8 +3,9 @@
 // The clients start when the servers have had time to elect a leader. A warm-up follows, whose end
 // SteadyState detects, and then a window, which lasts for a number of requests.
 //
-// A scenario with an incident has no steady state. It keeps its own start and duration, and its
-// window begins when the first request has ended, so that all loads meet the same faults.
+// A scenario with an incident has no steady state. It keeps its own start and duration, so that all
+// loads meet the same faults. Its metrics are those of any run, in which a request counts as it
+// ends, however late. Its window serves only to measure the backlog and the resources.
 #pragma once
 
 #include <cstdint>

@@ -119,6 +119,9 @@ void ask_for_metrics(Scenario& scenario, std::span<const Metric> metrics) {
 std::vector<Metric> metrics_for(const Scenario& scenario) {
   std::vector<Metric> all;
   for (const RequestMetric& each : request_metrics) all.push_back(each.metric());
+  // A session that is frozen sends nothing, so no percentile shows its wait. The mean does.
+  all[index_of(all, "mean")].is_guardrail =
+      scenario.workload && scenario.workload->is_closed_loop();
   const auto add = [&](std::span<const MetricInfo> list) {
     for (const MetricInfo& info : list) {
       const std::size_t place = index_of(all, info.name);

@@ -36,6 +36,7 @@ struct SweepPlan {
   bool until_covered = false;  // The sweep stops once every coverage goal has been reached.
   bool expect_violation = false;
   std::uint64_t min_runs = 1;
+  Ratio may_miss = {0, 1};  // This share of the runs of a cell may miss a bound.
   // The trace settings apply only when a failure is run again to record it.
   TraceLevel trace = TraceLevel::messages;
   std::uint64_t trace_cap = 0;  // See RecordingOptions::trace_cap.
@@ -55,6 +56,7 @@ struct SweepPlan {
              field("until_covered", &SweepPlan::until_covered).needed(),
              field("expect_violation", &SweepPlan::expect_violation).needed(),
              field("min_runs", &SweepPlan::min_runs).needed(),
+             field("may_miss", &SweepPlan::may_miss),
              field("trace", &SweepPlan::trace).needed(),
              field("trace_cap", &SweepPlan::trace_cap).needed()};
 

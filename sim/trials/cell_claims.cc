@@ -65,6 +65,10 @@ void doubt_unsettled_bound(const CellSpec& spec, const CellTotals& totals, CellC
                   .with("claim", claim.title());
 }
 
+bool exceeds(std::uint64_t runs, Ratio share, const CellTotals& totals) {
+  return Wide{runs} * share.denominator > Wide{totals.runs()} * share.numerator;
+}
+
 }  // namespace
 
 CellClaim demand(ClaimKind kind, std::string name, NoteCode code, const std::string& why_not,
@@ -74,10 +78,14 @@ CellClaim demand(ClaimKind kind, std::string name, NoteCode code, const std::str
 }
 
 std::vector<CellClaim> claims_of_cell(const CellSpec& spec, const CellTotals& totals,
-                                      bool wants_any_violation) {
+                                      bool wants_any_violation, Ratio may_miss) {
   std::vector<CellClaim> claims;
-  for (const ClaimTotal& each : totals.claims)
+  const bool are_misses_allowed =
+      totals.misses() > 0 && !exceeds(totals.misses(), may_miss, totals);
+  for (ClaimTotal each : totals.claims) {
+    if (each.kind == ClaimKind::bound && are_misses_allowed) each.worst = ClaimState::met;
     doubt_unsettled_bound(spec, totals, claims.emplace_back(claim_over_runs(each)));
+  }
   claims.push_back(
       demand(ClaimKind::work, "most runs remain", "too_few_verdicts", why_too_few_remain(totals)));
   if (!claims.back().passes()) claims.back().example = totals.first_starved;
@@ -105,15 +113,14 @@ CellClaim expect_violation(std::vector<CellClaim>& claims, bool wants_any) {
 }
 
 CellStanding standing_of(const CellSpec& spec, const CellTotals& totals, Ratio may_miss) {
-  const auto are_too_many = [&](std::uint64_t runs) {
-    return Wide{runs} * may_miss.denominator > Wide{totals.runs()} * may_miss.numerator;
-  };
-  if (totals.violated > 0 || are_too_many(totals.runs_missing_bound)) return CellStanding::breaks;
+  if (totals.violated > 0 || exceeds(totals.runs_missing_bound, may_miss, totals))
+    return CellStanding::breaks;
   const auto is_open_as_a_whole = [](const CellClaim& each) {
     return each.is_open() && each.why->code != "claim_not_met";
   };
-  return are_too_many(totals.misses()) ||
-                 std::ranges::any_of(claims_of_cell(spec, totals), is_open_as_a_whole)
+  return exceeds(totals.misses(), may_miss, totals) ||
+                 std::ranges::any_of(claims_of_cell(spec, totals, false, may_miss),
+                                     is_open_as_a_whole)
              ? CellStanding::undecided
              : CellStanding::holds;
 }

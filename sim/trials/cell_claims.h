@@ -23,9 +23,10 @@ CellClaim demand(ClaimKind kind, std::string name, NoteCode code, const std::str
                  ClaimState otherwise = ClaimState::undecided);
 
 // Leaves a violation that the scenario expects to expect_violation(). With `wants_any_violation`,
-// the scenario's own expectation does not count.
+// the scenario's own expectation does not count. A share `may_miss` of the runs may miss the
+// bounds.
 std::vector<CellClaim> claims_of_cell(const CellSpec& spec, const CellTotals& totals,
-                                      bool wants_any_violation = false);
+                                      bool wants_any_violation = false, Ratio may_miss = {0, 1});
 
 // A bug need not show with every seed, nor in every cell. So one expected violation is enough for
 // all these claims, and their other runs need no verdict. With `wants_any`, every violation is

@@ -17,7 +17,8 @@ constexpr std::uint64_t pilot_runs = 4;
 // Runs do not grow beyond these limits: a second or two for each, and minutes for all.
 constexpr std::uint64_t max_run_events = 4'000'000;
 constexpr std::uint64_t max_total_events = 400'000'000;
-// A pilot with few independent requests may seem settled by chance. While it is cheap, it grows.
+// A pilot with few independent requests may seem settled by chance, and one near a bound may miss
+// it by chance. While it is cheap, it grows.
 constexpr std::uint64_t sure_requests = 512;
 constexpr std::uint64_t cheap_run_events = 100'000;
 // A pilot that looks for a retry storm grows until its runs have so many events.
@@ -66,6 +67,7 @@ struct Pilot {
   Duration length = {};
   CellTotals totals = {};
   bool is_cut_short = false;
+  bool is_near_bound = false;
 
   std::uint64_t events() const { return totals.events / pilot_runs; }
   Steadiness::Level level() const { return totals.metrics.steadiness.level(); }
@@ -95,7 +97,8 @@ struct Pilot {
                                 shortfall_of(cell.scenario, cell.spec.length - *cell.spec.warmup,
                                              totals.metrics.requests.count() / pilot_runs));
     const bool is_sure = events() > cheap_run_events ||
-                         totals.metrics.steadiness.independent_of(sure_requests) == sure_requests;
+                         (!is_near_bound &&
+                          totals.metrics.steadiness.independent_of(sure_requests) == sure_requests);
     // A request may take longer than the whole run so far.
     const bool may_succeed = totals.ok_operations > 0 || length < cell.scenario.workload->timeout;
     return (level() < Steadiness::Level::well_settled || !is_sure || lacks_tail() ||
@@ -104,6 +107,21 @@ struct Pilot {
            totals.open_operations <= max_backlog * pilot_runs && length < max_steady_length;
   }
 };
+
+// Each run must meet a bound, so runs must be too long for chance to decide that. The range of four
+// runs is about two standard deviations.
+bool may_miss_by_chance(const Requirement& bound, const Scenario& s, const MeasuredCell& runs) {
+  constexpr std::uint64_t ranges = 2;
+  const std::size_t index = index_of(s.asked_metrics, bound.metric.name);
+  if (!bound.metric.is_pooled() || is_about_usual_duration(bound, s, s.duration)) return false;
+  std::vector<WideSigned> values;
+  for (const RunRow* run : runs.rows) values.push_back(run->value(s.asked_metrics, index).value);
+  const auto [low, high] = std::ranges::minmax(values);
+  const WideSigned reach = (high - low) * ranges, limit = bound.bound;
+  const bool may_be_met = std::ranges::any_of(
+      values, [&](WideSigned each) { return bound.is_met_by(static_cast<std::uint64_t>(each)); });
+  return may_be_met && low - reach < limit && limit < high + reach;
+}
 
 void run_pilots(const std::vector<Pilot*>& pilots, Duration length, Trials& trials) {
   std::vector<CellOrder> orders;
@@ -120,7 +138,12 @@ void run_pilots(const std::vector<Pilot*>& pilots, Duration length, Trials& tria
   const std::vector<MeasuredCell> cells = trials.measure(std::move(orders));
   throw_if_cancelled();
   for (std::size_t p = 0; p < pilots.size(); ++p) {
+    const Scenario& s = pilots[p]->cell.scenario;
     pilots[p]->totals = cells[p].totals;
+    pilots[p]->is_near_bound =
+        s.expect && std::ranges::any_of(s.expect->bounds, [&](const Requirement& bound) {
+          return may_miss_by_chance(bound, s, cells[p]);
+        });
     pilots[p]->is_cut_short = std::ranges::any_of(cells[p].rows, [&](const RunRow* run) {
       return run->totals.violated > 0 ||
              run->totals.events >= pilots[p]->cell.scenario.budget.events;

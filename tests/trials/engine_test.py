@@ -296,7 +296,7 @@ def test_a_lasting_slowdown_lowers_the_capacity_and_costs_no_requests(folder, at
     save(folder, workload={}, faults=[{"at": at, "slow_node": {"nodes": "web", "factor": 10}}])
     told = answer("curve s.json --no-plot --no-bottleneck", code)
     assert told["lines"][0]["capacity"] == pytest.approx(10, rel=0.25)
-    assert not any("the faults cost" in note["message"] for note in told["notes"])
+    assert "faults_cost_requests" not in [note["code"] for note in told["notes"]]
 
 
 @pytest.mark.parametrize("config, faults", [
@@ -501,3 +501,67 @@ def test_files_that_measure_different_spans_get_a_warning(folder, span):
     told = answer("compare s.json t.json --metrics mean")
     require_note(told, "files_differ")
     assert told["same_jobs"] == ("stop" not in span)
+
+
+def test_a_curve_counts_the_requests_that_an_incident_leaves_open(folder):
+    save(folder, faults=[{"at": "9s", "for": "3s", "pause": "web"}])
+    answer("curve s.json --load 30/s --objective p99=500ms --no-plot --no-bottleneck", code=3)
+
+
+def test_a_load_that_was_not_measured_is_no_overload(folder):
+    save(folder)
+    line, = answer("curve s.json --until 60s --no-plot", code=2)["lines"]
+    assert not line["saturated"] and not line["gains"]
+
+
+def test_the_burst_of_a_rate_limit_is_tried_as_the_bottleneck(folder):
+    limit = {"probe_interval": "0s", "rate_limit": {"rate": "1000/s", "burst": 2}}
+    save(folder, workload={},
+         nodes={"lb": {"algorithm": "balancer", "members": ["web"], "config": limit},
+                "web": {"algorithm": "endpoint", "config": {"service": "1ms", "concurrency": 8}}})
+    gains = gains_of("--requests 4000")
+    assert gains["rate_limit.burst"] > gains["rate_limit.rate"]
+
+
+def test_a_line_with_only_limits_does_not_win(folder):
+    for name, service in ("s.json", "1ms"), ("t.json", "1.3ms"):
+        rare = [{"every": "3600s", "for": "1800s", "pause": "web"}] * (name == "s.json")
+        save(folder, name=name, workload={}, faults=rare,
+             nodes={"web": {"algorithm": "endpoint", "config": {"service": service}}})
+    told = answer("curve s.json t.json --no-plot --no-bottleneck --requests 2000")
+    assert "s.json" not in told["headline"]
+
+
+def test_a_file_that_freezes_some_clients_does_not_win(folder):
+    balancer = {"policy": "ring_hash", "hash_on": "client", "timeout": "60s",
+                "probe_interval": "0s"}
+    for name, service in ("s.json", "10ms"), ("t.json", "9ms"):
+        web = {"count": 2, "algorithm": "endpoint", "config": {"service": service,
+                                                               "concurrency": 4}}
+        save(folder, name=name, duration="12s",
+             nodes={"web": web, "lb": {"algorithm": "balancer", "members": ["web"],
+                                       "config": balancer}},
+             workload={"target": "lb", "clients": 4, "arrivals": {"closed": 1}, "timeout": "60s"},
+             faults=[{"at": "2s", "for": "8s", "pause": 1}] * (name == "t.json"))
+    assert answer("compare s.json t.json")["winner"] is None
+
+
+def test_runs_grow_until_chance_does_not_decide_a_bound(folder):
+    save(folder)  # The p99 is ln(100) / (100 - 50) s, or 92 ms.
+    answer("sweep s.json --profile none --seeds 1..20 --require p99<=120ms")
+
+
+def test_a_sweep_may_allow_some_runs_to_miss_a_bound(folder):
+    save(folder, duration="10s")
+    line = "sweep s.json --profile none --seeds 1..20 --require p99<=100ms"
+    missed = answer(line, code=3)["missed"]
+    answer(f"{line} --may-miss {5 * missed}%")
+    answer(f"{line} --may-miss {5 * missed - 1}%", code=3)
+
+
+def test_a_study_says_what_it_does_not_hold_equal_or_judge(folder):
+    save(folder, duration="2s", workload={"load": "70%"}, expect={"p99": "<1s"},
+         nodes={"lb": {"algorithm": "balancer", "members": ["web"]}, **QUEUE["nodes"]})
+    require_note(answer("compare s.json --vary web.count=1,2 --seeds 1..2"),
+                 "traffic_follows_capacity")
+    require_note(answer("frontier s.json --vary web.count=1:2 --seeds 1..2"), "bounds_not_judged")

@@ -148,6 +148,7 @@ ExitCode warn(const Curves& curves, const ResultDirectory& directory, Result& re
   std::vector<LabelledNotes> notes;
   for (std::size_t i = 0; i < variants.size(); ++i) {
     std::vector<Note> own = variants[i].notes;
+    std::erase_if(own, [](const Note& each) { return each.setting == "workload.load"; });
     if (const auto lost = lost_by_load(variants[i])) own.push_back(*lost);
     notes.push_back({curves.labels[i], own});
   }
@@ -335,6 +336,7 @@ CommandSpec curve_spec() {
             "Measure this many requests in each run, whatever precision that gives"},
            metrics_option,
            {"--no-bottleneck", "", "Leave out the runs that find the bottleneck"},
+           {"--plot", "", "Fail if the picture cannot be drawn"},
            {"--no-plot", "", "Draw no picture"}}),
       execute_curve};
 }

@@ -211,10 +211,12 @@ ExitCode execute_frontier(const Arguments& arguments) {
   const ScenarioOptions options = scenario_options(arguments, arguments.text("FILE"));
   Range range = parse_range(arguments.text("--vary"));
   // The question replaces what the scenario expects.
+  bool has_own_bounds = false;
   const auto load_at = [&](std::int64_t value) {
     std::vector<std::string> paths;
     const ScenarioOptions varied = with_varied(options, range.path, range.text(value));
     CellPlan cell = cell_of(varied, require_scenario(varied, &paths));
+    has_own_bounds |= cell.scenario.expect && !cell.scenario.expect->bounds.empty();
     cell.scenario.expect.reset();
     range.path = paths.front();
     return cell;
@@ -264,6 +266,12 @@ ExitCode execute_frontier(const Arguments& arguments) {
       return std::ranges::contains(each.second.spec.notes, note.message, &Note::message);
     });
   });
+  if (has_own_bounds && options.require.empty()) {
+    result.warnings.push_back({"bounds_not_judged",
+                               "only a violation counts here, and not the bounds of expect; give "
+                               "them with --require",
+                               "expect"});
+  }
   if (frontier.breaks) explain_frontier(frontier, range, consent_arguments(arguments), result);
   const ExitCode code =
       is_cancelled() ? ExitCode::inconclusive : judge_frontier(frontier, range, result);

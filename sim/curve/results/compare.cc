@@ -188,24 +188,12 @@ class ComparisonReport {
     return share_text(requests.failed, requests.count());
   }
 
-  // A healthy service also has gaps between its answers. So an outage counts as longer only if it
-  // is so by more than a usual request takes.
-  bool is_mere_rhythm(const MetricComparison& compared, std::size_t a, std::size_t b) const {
-    if (!compared.metric.is_guardrail || compared.metric.unit != MetricUnit::duration) return false;
-    const auto median = [&](std::size_t v) {
-      return WideSigned{all_.variants[v].metrics.requests.answered.quantile({1, 2}).ns};
-    };
-    return compared.values[a].value - compared.values[b].value < std::min(median(a), median(b))
-                                                                     << fine_bits;
-  }
-
   // Returns a text such as "p99 (20 ms, against 5 ms under random)" if some value without a
   // violation is significantly better in this metric than the variant.
   std::string drawback_of(std::size_t variant, const MetricComparison& compared) const {
     std::optional<std::size_t> better;
     for (std::size_t v = 0; v < names_.size(); ++v) {
-      const bool is_better = all_.variants[v].violated == 0 && compared.is_better(v, variant) &&
-                             !is_mere_rhythm(compared, variant, v);
+      const bool is_better = all_.variants[v].violated == 0 && all_.is_worse(compared, variant, v);
       if (is_better && (!better || v == compared.best)) better = v;
     }
     if (!better) return {};
@@ -251,7 +239,8 @@ class ComparisonReport {
       return {
           formatted("No value wins: {} lands on a failed request under all of them.", metric.name)};
     if (compared.is_tie())
-      return {formatted("No value wins: {} is the same under all of them.", metric.name)};
+      return {formatted("No value wins: {} {} under all of them.", metric.name,
+                        compared.values[best].is_one_sided() ? "is only a limit" : "is the same")};
     std::vector<std::string> beaten, level, safer, violated, unknown;
     for (std::size_t v = 0; v < names_.size(); ++v) {
       if (v == best) continue;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <map>
 
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
@@ -58,10 +59,13 @@ std::string why_not_sustained(const CurveLine& line) {
   return formatted("{}: {} failed", text, share_text(counts.failed, counts.ok + counts.failed));
 }
 
+std::string groups_text(const CapacityGain& gain) {
+  return gain.groups.size() > 3 ? first_few(gain.groups, 2) : enumerated(gain.groups);
+}
+
 // "CPU of store"
 std::string upgrade_text(const CapacityGain& gain) {
-  return formatted("{} of {}", gain.what,
-                   gain.groups.size() > 3 ? first_few(gain.groups, 2) : enumerated(gain.groups));
+  return formatted("{} of {}", gain.what, groups_text(gain));
 }
 
 std::string bottleneck_text(const CurveLine& line) {
@@ -80,24 +84,21 @@ std::string gain_text(const CapacityGain& gain) {
                    gain.high ? std::to_string(*gain.high) : "...");
 }
 
-// Returns a row for each upgrade that adds capacity. The last row has those that add none.
+// Returns a row for each upgrade that adds capacity. The last rows have those that add none.
 std::vector<std::string> gain_rows(const CurveLine& line, bool names_groups) {
   std::vector<std::pair<std::string, std::string>> rows;
-  std::vector<std::string> useless;
+  std::map<std::string, std::vector<std::string>> useless;  // The key names the groups.
   for (const CapacityGain& gain : line.gains) {
     if (gain.percent == 0) {
-      useless.push_back(gain.what);
+      useless[names_groups ? " of " + groups_text(gain) : ""].push_back(gain.what);
       continue;
     }
     const std::string next = gain.full_resource.empty() ? "" : "then full: " + gain.full_resource;
     rows.emplace_back(gain_text(gain),
                       joined({names_groups ? upgrade_text(gain) : gain.what, next}, "; "));
   }
-  if (!useless.empty()) {
-    const std::string rest = rows.empty() ? "anything" : "anything else";
-    rows.emplace_back(formatted("< {} %", CapacityGain::least_percent),
-                      names_groups ? rest : joined(useless));
-  }
+  for (const auto& [groups, things] : useless)
+    rows.emplace_back(formatted("< {} %", CapacityGain::least_percent), joined(things) + groups);
   std::size_t width = 0;
   for (const auto& [gain, what] : rows) width = std::max(width, gain.size());
   std::vector<std::string> texts;
@@ -152,7 +153,9 @@ std::vector<std::size_t> fastest_at(const Curves& curves, std::uint64_t milli) {
 }
 
 LoadInterval interval_of_capacity(const CurveLine& line) {
-  return line.capacity_interval.value_or(LoadInterval{line.capacity, line.capacity});
+  const LoadInterval found =
+      line.capacity_interval.value_or(LoadInterval{line.capacity, line.capacity});
+  return {line.has_only_upper_limit() ? 0 : found.low, found.high};
 }
 
 // The lines whose interval reaches above the low end of all others, or that have the same load.
@@ -340,17 +343,24 @@ std::string curve_headline(const Curves& curves) {
     return formatted("The capacity is {}{}.", capacity_with_interval(lines[0]),
                      limit == nullptr ? "" : ", and the bottleneck is the " + upgrade_text(*limit));
   }
-  const bool are_known = std::ranges::all_of(
-      lines, [](const CurveLine& line) { return line.is_saturated || line.capacity == 0; });
   const std::vector<std::size_t> highest = highest_by(interval_of_capacity, lines);
-  const CurveLine& strongest = *std::ranges::max_element(lines, {}, &CurveLine::capacity);
+  const auto has_limit = [&](std::size_t i) { return lines[i].has_only_upper_limit(); };
+  const auto has_end = [](const CurveLine& line) {
+    return line.is_saturated || line.capacity == 0;
+  };
+  const bool are_known =
+      std::ranges::all_of(lines, has_end) && std::ranges::none_of(highest, has_limit);
   const std::string most =
       formatted("{} capacity, {}", leaders_text(curves, highest, "highest"),
-                strongest.has_only_upper_limit() ? capacity_with_interval(strongest)
-                                                 : rate_text(strongest.capacity));
+                rate_text(std::ranges::max(lines, {}, &CurveLine::capacity).capacity));
   const std::uint64_t light = lightest_common_load(curves);
   if (are_known && light > 2 * load) return most + ".";
   const std::vector<std::size_t> fastest = fastest_at(curves, load);
+  const auto may_be_slower = [&](std::size_t i) {
+    return value_at(lines[i], p99_metric.info.name, load).is_one_sided();
+  };
+  if (std::ranges::any_of(fastest, may_be_slower))
+    return are_known ? most + "." : "No line wins: the best figures are only limits.";
   const std::vector<std::size_t> when_idle = fastest_at(curves, std::min(light, load));
   const bool changes = std::ranges::find_first_of(fastest, when_idle) == fastest.end();
   const bool leads_twice = are_known && highest == fastest && highest.size() < lines.size();
@@ -494,10 +504,10 @@ std::vector<Note> notes_on(const CurveLine& line, const CurveOptions& options) {
     notes.push_back(Note("retry_storm", text));
   }
   if (line.cost_of_faults > 0) {
-    notes.push_back(
-        Note("faults_cost_requests", formatted("the faults cost {} of the requests even at a "
-                                               "light load; the capacity ends where more fail",
-                                               share_text(line.cost_of_faults, millionths))));
+    notes.push_back(Note("faults_cost_requests",
+                         formatted("the faults fail or hold up {} of the requests even at a "
+                                   "light load; the capacity ends where more fail",
+                                   share_text(line.cost_of_faults, millionths))));
   }
   return notes;
 }

@@ -151,6 +151,7 @@ ExitCode execute_sweep(const Arguments& arguments) {
   const std::string corpus = arguments.text("--corpus");
   if (!corpus.empty()) command.corpus = corpus == "none" ? "" : corpus;
   command.plan.min_runs = min_runs;
+  command.plan.may_miss = may_miss_of(arguments);
   command.plan.fail_fast = arguments.has("--fail-fast");
   command.plan.until_covered = arguments.has("--until-covered");
   command.resume = arguments.has("--resume");
@@ -213,6 +214,7 @@ CommandSpec sweep_spec() {
        expect_option,
        metrics_option,
        require_option,
+       may_miss_option,
        {"--plot", "", "Draw the outages; without any, or with --vary, draw the metrics"},
        quiet_option,
        json_option,
