@@ -1,7 +1,6 @@
 #include "sim/scenario/recording_file.h"
 
 #include <algorithm>
-#include <charconv>
 #include <functional>
 #include <map>
 #include <set>
@@ -72,15 +71,6 @@ std::string as_utf8(const std::string& text) {
   return escaped;
 }
 
-// rsyslog may write "message repeated 9 times: [ LINE]" in place of so many equal lines.
-std::size_t copies_of(std::string_view line) {
-  constexpr std::string_view opening = ": message repeated ";
-  const std::size_t at = line.ends_with(']') ? line.find(opening) : line.npos;
-  std::size_t copies = 1;
-  if (at < line.find('"')) std::from_chars(line.data() + at + opening.size(), line.end(), copies);
-  return copies;
-}
-
 class RequestReader {
  public:
   RequestReader(RecordingLines& file, const Replay& options)
@@ -89,6 +79,8 @@ class RequestReader {
   RecordedFile read_all(std::string_view needed) {
     const std::size_t errors = file_.problems().count();
     file_.allow_roles(roles);
+    if (const NamedColumn* totals = file_.named("totals"); totals && totals->column != "none")
+      refuse(ErrorCode::wrong_value, "in the name of the file, totals takes only \"none\"");
     if (file_.problems().count() == errors) read_lines(needed);
     if (keys_.size() > Workload::max_keys) {
       refuse(ErrorCode::too_large, "more than " + with_commas(Workload::max_keys) +
@@ -229,12 +221,7 @@ class RequestReader {
       if (each && (!each->has_unnamed_times || options_.formats.empty())) {
         if (each->has_unknown_times) return refuse_unknown_times();
         if (!each->lacks_unit.empty() && !each->is_own_answer) return refuse_unit(*each);
-        const std::size_t copies = copies_of(file_.line());
-        if (copies > RecordingLines::max_lines - good)
-          return refuse(ErrorCode::too_large, "more than " +
-                                                  with_commas(RecordingLines::max_lines) +
-                                                  " requests, which is the limit");
-        for (std::size_t i = 0; i < copies; ++i) add_logged(*each);
+        add_logged(*each);
       } else {
         if (bad++ == 0) first_bad = file_.at();
         if (may_begin_table) count_line_before_table();
@@ -306,7 +293,7 @@ class RequestReader {
                                   each.lacks_unit.contains('.') ? "nginx's times take :s"
                                                                 : "Apache's %D takes :us",
                                   formats_advice)
-                      : ""));
+                      : ". nginx's times take :s instead"));
   }
 
   void refuse_unknown_times() {

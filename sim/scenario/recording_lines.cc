@@ -1,6 +1,7 @@
 #include "sim/scenario/recording_lines.h"
 
 #include <algorithm>
+#include <charconv>
 #include <filesystem>
 
 #include "sim/base/measured.h"
@@ -68,9 +69,32 @@ RecordingLines::RecordingLines(const std::string& name, Problems& problems,
   }
 }
 
+// rsyslog may write "PREFIX: message repeated 9 times: [ TEXT]" in place of so many equal lines.
+void RecordingLines::unfold_line() {
+  constexpr std::string_view opening = ": message repeated ", middle = " times: [";
+  const std::size_t start = line_.ends_with(']') ? line_.find(opening) : line_.npos;
+  if (start >= line_.find('"')) return;
+  std::uint32_t copies = max_lines + 1;
+  const std::string_view rest(
+      std::from_chars(line_.data() + start + opening.size(), line_.end(), copies).ptr,
+      line_.end() - 1);
+  if (!rest.starts_with(middle) || copies == 0) return;
+  unfolded_.assign(line_.substr(0, start + 1)).append(rest.substr(middle.size()));
+  line_ = unfolded_;
+  copies_left_ = copies - 1;
+}
+
 bool RecordingLines::next_of_any_kind() {
+  if (copies_left_ > 0) {
+    --copies_left_;
+    return true;
+  }
   if (!reader_.next(line_)) return false;
-  if (++at_.line > max_lines) {
+  ++at_.line;
+  unfold_line();
+  line_count_ += 1 + copies_left_;
+  if (line_count_ > max_lines) {
+    copies_left_ = 0;
     problems_.add(ErrorCode::too_large, at_,
                   "more than " + with_commas(max_lines) + " lines, which is the limit");
     return false;
@@ -103,11 +127,18 @@ const NamedColumn* RecordingLines::named(std::string_view role) const {
 }
 
 bool RecordingLines::has_named_columns() const {
-  return !std::ranges::all_of(columns_, &std::string::empty, &NamedColumn::column);
+  return std::ranges::any_of(columns_, [](const NamedColumn& each) {
+    return !each.column.empty() && each.role != "totals";
+  });
 }
 
-void RecordingLines::allow_roles(std::span<const std::string_view> roles) {
+void RecordingLines::allow_roles(std::span<const std::string_view> roles, bool has_rates) {
   for (const NamedColumn& each : columns_) {
+    if (!has_rates && unit_named(each.unit) != each.unit) {
+      problems_.add(ErrorCode::wrong_value, {at_.source},
+                    formatted("the name of the file gives the unit {}; expected s, ms, us or ns",
+                              in_quotes(each.unit)));
+    }
     if (std::ranges::contains(roles, each.role)) continue;
     problems_.add(ErrorCode::unknown_name, {at_.source},
                   formatted("the name of the file gives a column for {}; expected {}",

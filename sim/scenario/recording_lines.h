@@ -45,8 +45,9 @@ class RecordingLines final : public RecordingFile {
 
   // Returns null if the user has not named the column of this role.
   const NamedColumn* named(std::string_view role) const;
-  // Reports a named role that is not among these.
-  void allow_roles(std::span<const std::string_view> roles);
+  // Reports a named role that is not among these, and a unit that is none of time. A table with
+  // rates and shares may have theirs too.
+  void allow_roles(std::span<const std::string_view> roles, bool has_rates = false);
   // Whether the user has named a column, and not only a unit.
   bool has_named_columns() const;
   // Returns the file's name with `words`, such as "service=took:ms", and the user's other words.
@@ -60,6 +61,7 @@ class RecordingLines final : public RecordingFile {
   void note(NoteCode code, const std::string& before, const std::string& after);
 
  private:
+  void unfold_line();
   std::string read_first_rows() const;
 
   std::string path_;
@@ -70,6 +72,9 @@ class RecordingLines final : public RecordingFile {
   Problems& problems_;
   std::vector<Note>& notes_;
   std::string_view line_;
+  std::string unfolded_;
+  std::uint32_t copies_left_ = 0;  // `unfolded_` comes so many more times.
+  std::uint64_t line_count_ = 0;   // It includes the copies.
   Position at_;
   mutable std::optional<std::string> first_rows_;
 };

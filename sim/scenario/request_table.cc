@@ -131,9 +131,7 @@ class RequestTable {
         file_.skip_column(table_.headings()[i]);
     }
     if (is_at(key_, 0)) table_.allow_hash_in_first_column();
-    const NamedColumn* const totals = file_.named("totals");
-    bool may_have_totals =
-        !result.is_log && !table_.is_json() && (totals == nullptr || totals->column != "none");
+    bool may_have_totals = !result.is_log && !table_.is_json() && file_.named("totals") == nullptr;
     RepeatedWork repeated(table_);
     bool has_whole_seconds = false, has_fractions = false;
     while (table_.next()) {

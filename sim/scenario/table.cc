@@ -87,7 +87,7 @@ Table::Table(RecordingLines& file, std::string_view headings) : file_(file) {
   while (!cells_.empty() && cells_.back().empty()) cells_.pop_back();
   cells_.resize(std::min(cells_.size(), max_columns));
   for (const std::string& each : cells_) add_heading(each);
-  has_semicolons_ = separator_ == ';' && headings_.size() > 1;
+  has_semicolons_ = separator_ == ';' && file.line().contains(';');
 }
 
 void Table::add_heading(std::string heading) {

@@ -58,7 +58,12 @@ def test_a_name_of_nginx_gives_its_unit_only_to_what_nginx_has_written(folder):
     for text in lines_of([line]), nginx("rt=1.4"):
         [error] = errors(folder, text)
         assert "r.txt#service=:ms" in error["message"]
-    assert services(folder, lines_of([line | {"body_bytes_sent": 6}])) == [1_400_000]
+    line["body_bytes_sent"] = 6
+    assert services(folder, lines_of([line])) == [1_400_000]
+    assert services(folder, lines_of([line | {"upstream": {"response_time": 1.2}}])) == [1_200_000]
+    assert len(errors(folder, lines_of([line | {"request_time": 18}]))) == 1
+    tries = {"time": iso(0), "path": "/a", "upstreamResponseTime": "0.001, 0.020"}
+    assert services(folder, lines_of([tries])) == [20_000]
 
 
 @pytest.mark.needs("proxies")
@@ -68,14 +73,23 @@ def test_a_decimal_point_moves_no_arrival(folder):
         text = lines[0].replace("TIME", first) + lines[1].replace("TIME", second)
         return [at for at, _, _ in played(folder, text, "r.txt#service=:ms")]
 
-    assert arrivals("10.0", "400.0") == arrivals("10", "400")
+    assert arrivals("10.0", "400.0") == arrivals("10.000", "400.000") == arrivals("10", "400")
 
 
 @pytest.mark.needs("proxies")
-def test_a_line_that_syslog_has_folded_counts_as_often_as_it_came(folder):
-    line, prefix = nginx("rt=0.020").splitlines()[0], "Jan 31 12:00:00 web nginx: "
-    text = f"{prefix}{line}\n{prefix}message repeated 9 times: [ {line} ]\n"
-    assert len(played(folder, text)) == 10
+@pytest.mark.parametrize("line", [nginx("rt=0.020").splitlines()[0],
+                                  json.dumps({"at": iso(0), "service": "20ms", "key": "a"})])
+def test_a_line_that_syslog_has_folded_counts_as_often_as_it_came(line, folder):
+    prefix = "Jan 31 12:00:00 web nginx: "
+    text = f"{prefix}{line}\n{prefix}message repeated 9 times: [ {line}]\n"
+    assert services(folder, text) == [20_000] * 10
+    [error] = errors(folder, text.replace("9 times", "99999999999 times"))
+    assert error["code"] == "too_large"
+
+
+@pytest.mark.parametrize("words", ["service=took:%", "at=at:/s", "totals=skip"])
+def test_a_word_that_means_nothing_for_a_recording_is_refused(words, folder):
+    assert len(errors(folder, "at,took\n1s,5ms\n", f"r.txt#{words}")) == 1
 
 
 @pytest.mark.parametrize("heading, name", [("timestamp_ms", "t.csv"),

@@ -76,7 +76,7 @@ class MeasurementReader {
   }
 
   bool check_header(RecordingLines& file) {
-    file.allow_roles(roles());
+    file.allow_roles(roles(), /*has_rates=*/true);
     for (const std::string_view role : roles()) {
       const NamedColumn* const named = file.named(role);
       if (named != nullptr && !named->column.empty() && !table_.find(plain_heading(named->column)))
@@ -184,10 +184,12 @@ class MeasurementReader {
     if (is_renamed && unit.empty() && is_bare && !likely_unit_of(name).empty()) {
       const std::string words =
           formatted("{}={}:{}", name, table_.headings()[index], likely_unit_of(name));
+      const std::string for_fractions =
+          likely_unit_of(name) == "%" ? "; fractions need the heading " + in_quotes(name) : "";
       return table_.wrong(index,
                           "a unit; add it to the values, or if that is the one, name the "
                           "file as " +
-                              in_quotes(file.name_with(words)));
+                              in_quotes(file.name_with(words)) + for_fractions);
     }
     if (unit.contains('/') && !unit.starts_with('/'))
       return table_.wrong(index, formatted("requests a second, and not {}", in_quotes(unit)));

@@ -20,7 +20,8 @@ bool describes_request(const Value& object) {
 // {"upstream": {"addr": ...}} counts as upstream_addr. The members of a nested object count by
 // their own names only if it describes a request, and only for what the objects around it have not
 // said.
-void read_members(const Value& object, LineFields& fields, bool is_nested = false) {
+void read_members(const Value& object, LineFields& fields, bool is_nested = false,
+                  bool is_of_nginx = false) {
   const auto has = [&](std::string_view key) { return object.find(key) != nullptr; };
   const bool is_of_envoy =
       has("response_flags") ||
@@ -29,18 +30,19 @@ void read_members(const Value& object, LineFields& fields, bool is_nested = fals
   constexpr std::string_view marks_of_nginx[] = {"msec",          "time_local",
                                                  "time_iso8601",  "body_bytes_sent",
                                                  "upstream_addr", "upstream_response_time"};
-  const bool is_of_nginx = std::ranges::any_of(marks_of_nginx, has);
+  is_of_nginx |= std::ranges::any_of(marks_of_nginx, has);
   const LineFields outer = fields;
   const bool has_own_names = !is_nested || describes_request(object);
   for (const Value& member : object.children) {
     if (member.is(Value::Kind::object) || member.is(Value::Kind::array)) continue;
     Field field = field_named(object.key + "_" + member.key);
     if (field.role == Role::none && has_own_names) field = field_named(member.key, is_of_envoy);
-    if (!is_of_nginx) field = outside_format(field, member.text);
+    field.is_writer_known = is_of_nginx;
     if (!outer.has(field.role)) fields.set(field, member.text);
   }
   for (const Value& member : object.children) {
-    if (member.is(Value::Kind::object)) read_members(member, fields, /*is_nested=*/true);
+    if (member.is(Value::Kind::object))
+      read_members(member, fields, /*is_nested=*/true, is_of_nginx);
   }
 }
 

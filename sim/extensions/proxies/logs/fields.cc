@@ -125,10 +125,16 @@ Field field_named(std::string_view name, bool is_of_envoy) {
   return role == total || role == upstream ? Field{role, unit} : Field{};
 }
 
-Field outside_format(Field field, std::string_view value) {
+// The user's word comes first. Other programs log milliseconds under nginx's names, so such a name
+// gives its unit only to a value in nginx's form, such as 0.020. If nginx is known to be the
+// writer, a shipper of logs may have cut that to 0.02.
+std::string_view LineFields::unit_of(Field field, std::string_view text) const {
+  if (!unit_.empty() && (field.role == total || field.role == upstream)) return unit_;
   const bool is_named_by_nginx = field.unit == "s" && !field.name.empty();
-  if (is_named_by_nginx && !is_time_of_nginx(value) && value != "0") field.unit = {};
-  return field;
+  const bool has_its_form =
+      text == "0" || (field.is_writer_known ? text.find_first_not_of("0123456789") != text.npos
+                                            : is_time_of_nginx(text));
+  return is_named_by_nginx && !has_its_form ? "" : field.unit;
 }
 
 bool LineFields::set(Field field, std::string_view text) {
@@ -155,8 +161,7 @@ bool LineFields::set(Field field, std::string_view text) {
   } else if (role == status && entry.text != "-") {
     if (text.find_first_not_of("0123456789") != text.npos) return false;
   } else if (role >= total && role < status && entry.text != "-") {
-    const bool has_users_unit = !unit_.empty() && (role == total || role == upstream);
-    const std::string_view unit = has_users_unit ? unit_ : field.unit;
+    const std::string_view unit = unit_of(field, text);
     entry.time = parse_measured(text, unit);
     entry.lacks_unit = !entry.time && unit.empty() && parse_measured(text, "ns");
     if (!entry.lacks_unit && (!entry.time || entry.time > longest)) return false;
@@ -187,12 +192,13 @@ bool LineFields::set_further_fields(std::string_view rest) {
     } else if ((name.empty() || name == "ua") && is_server_address(value)) {
       set({server}, value);
     } else if (!name.empty()) {
-      const Field field = field_named(name);
+      Field field = field_named(name);
+      field.is_writer_known = false;
       const bool is_time = is_of_nginx || parse_measured(value);
       if (has_label && is_time && field.role != total && field.role != upstream) {
         has_other_time = true;
       } else if (field.role != further) {
-        set(outside_format(field, value), value);
+        set(field, value);
       }
     } else if (is_of_nginx || parse_measured(value)) {
       times.push_back(value);
@@ -201,12 +207,13 @@ bool LineFields::set_further_fields(std::string_view rest) {
     }
   }
   has_unnamed_times_ = !times.empty();
-  if (times.empty() && !has(total) && !has(upstream) && !numbers.empty()) {
+  const bool has_named_time = has(total) || has(upstream);
+  if (times.empty() && !has_named_time && !numbers.empty()) {
     has_unknown_times_ = numbers.size() > 1;
     set({.role = total, .name = numbers.front()}, numbers.front());
-    // nginx writes no such number. Apache's combined format has the date of the request's start.
-    std::swap(at(start), at(end));
   }
+  // nginx logs seconds. Apache's combined format has the date of the request's start.
+  if (!has_named_time && !has_msec && !unit_.empty() && unit_ != "s") std::swap(at(start), at(end));
   for (const std::string_view each : times)
     set({has(total) ? upstream : total, has_msec ? "s" : "", each}, each);
   has_unknown_times_ |= has_other_time && !has(total) && !has(upstream);

@@ -35,14 +35,12 @@ struct Field {
   Role role = Role::none;
   std::string_view unit = {};  // Of a duration. If it is empty, only the value can give one.
   std::string_view name = {};
+  bool is_writer_known = true;  // A format, or the other names in the line, tell who has logged it.
 };
 
 // Takes a variable of nginx or Envoy in lower case, an alias of HAProxy with its %, or a usual key
 // of JSON. Only in a log of Envoy does "duration" have a unit, and is every stamp a start.
 Field field_named(std::string_view name, bool is_of_envoy = false);
-// Other programs log milliseconds under nginx's names. So where no format says that nginx has
-// written the value, such a name gives its unit only to a value in nginx's form, such as 0.020.
-Field outside_format(Field field, std::string_view value);
 
 class LineFields {
  public:
@@ -68,6 +66,7 @@ class LineFields {
   Entry& at(Role role) { return entries_[static_cast<std::size_t>(role)]; }
   const Entry& at(Role role) const { return entries_[static_cast<std::size_t>(role)]; }
   std::string_view text(Role role) const { return at(role).text; }
+  std::string_view unit_of(Field field, std::string_view text) const;
   bool set_further_fields(std::string_view rest);
   void add_times(LoggedRequest& out) const;
 

@@ -203,7 +203,7 @@ class Behaviour(unittest.TestCase):
                 (header + row.replace("-11-", "-13-"), "wrong_value", 2, 1),
                 (header + row.replace(",9,", ",,"), "wrong_value", 2, 21),
                 (header, "no_data", 1, 1),
-                ("\ufeff" + json.dumps(line(0, 9, 9)) + "\n{", "syntax", 2, 2)]:
+                ("\ufeff" + json.dumps(line(0, 9, 9)) + "\n{", "syntax", 2, 1)]:
             file.write_text(text, encoding="utf-8")
             errors = errors_of({"inference": {"trace": str(file)}}, "--recordings", self.folder)
             require_error(errors, code, source=str(file), line=at_line, column=column)
