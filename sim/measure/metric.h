@@ -49,6 +49,11 @@ struct Metric {
   bool is_pooled() const { return statistic != RequestStatistic::none; }
   bool is_share_of_failures() const { return statistic == RequestStatistic::failed; }
   bool is_latency() const { return is_pooled() && unit == MetricUnit::duration; }
+  // Whether it is a guardrail if `deciding` names the winner. A latency guards only another one,
+  // because more throughput is bound to cost some.
+  bool guards(const Metric& deciding) const {
+    return is_guardrail && (!is_latency() || deciding.is_latency());
+  }
   // Whether it is a percentile or the maximum. All other metrics are means.
   bool is_order_statistic() const { return is_latency() && statistic != RequestStatistic::mean; }
 

@@ -17,6 +17,7 @@ namespace {
 const std::map<std::string, std::string> examples = {
     {"balancer max_in_flight", R"("max_in_flight": 421)"},
     {"balancer rate_limit.rate", R"("rate_limit": {"rate": "421/s"})"},
+    {"balancer rate_limit.burst", R"("rate_limit": {"rate": "9/s", "burst": 421})"},
     {"balancer limiter.aimd.max", R"("limiter": {"aimd": {"max": 421}})"},
     {"balancer limiter.vegas.max", R"("limiter": {"vegas": {"max": 421}})"},
     {"balancer limiter.gradient.max", R"("limiter": {"gradient": {"max": 421}})"},

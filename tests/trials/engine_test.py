@@ -546,6 +546,13 @@ def test_a_file_that_freezes_some_clients_does_not_win(folder):
     assert answer("compare s.json t.json")["winner"] is None
 
 
+def test_the_latency_of_more_sessions_does_not_cost_them_the_win_in_throughput(folder):
+    config = {"service": {"exponential": "10ms"}, "concurrency": 4}
+    save(folder, duration="10s", nodes={"web": {"algorithm": "endpoint", "config": config}},
+         workload={"arrivals": {"closed": 1}})
+    assert answer("compare s.json --vary workload.clients=2,5 --metrics throughput")["winner"]
+
+
 def test_runs_grow_until_chance_does_not_decide_a_bound(folder):
     save(folder)  # The p99 is ln(100) / (100 - 50) s, or 92 ms.
     answer("sweep s.json --profile none --seeds 1..20 --require p99<=120ms")

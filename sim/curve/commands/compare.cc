@@ -206,7 +206,7 @@ ChoiceQuestion question_of(const ComparisonSetup& setup, Ratio may_miss) {
   question.named_count = question.metrics.size();
   add_metrics(question.metrics, std::array{failed_metric.metric()});
   for (const Metric& each : setup.known) {
-    if (each.is_guardrail) add_metrics(question.metrics, {&each, 1});
+    if (each.guards(question.metrics[0])) add_metrics(question.metrics, {&each, 1});
   }
   return question;
 }

@@ -75,7 +75,7 @@ class ChoiceReport {
   bool breaks_guardrail() const {
     return std::ranges::any_of(choice_.trade_offs, [&](const TradeOff& each) {
       const Metric& metric = question_.metrics[each.metric];
-      return metric.is_share_of_failures() || metric.is_guardrail;
+      return metric.is_share_of_failures() || metric.guards(question_.metrics[0]);
     });
   }
 

@@ -209,7 +209,7 @@ class ComparisonReport {
     for (const MetricComparison& each : all_.metrics) {
       const Metric& metric = each.metric;
       if (&each == &deciding || metric.is_share_of_failures() ||
-          (!metric.is_guardrail && index_of(asked_, metric.name) == asked_.size()))
+          (!metric.guards(deciding.metric) && index_of(asked_, metric.name) == asked_.size()))
         continue;
       if (std::string part = drawback_of(deciding.best, each); !part.empty())
         parts.push_back(std::move(part));
@@ -222,9 +222,9 @@ class ComparisonReport {
 
   // A closed loop sends few requests into an outage, so a setting that freezes all its clients can
   // have the best percentile.
-  bool breaks_guardrail(std::size_t variant) const {
+  bool breaks_guardrail(const MetricComparison& deciding) const {
     return std::ranges::any_of(all_.metrics, [&](const MetricComparison& each) {
-      return each.metric.is_guardrail && !drawback_of(variant, each).empty();
+      return each.metric.guards(deciding.metric) && !drawback_of(deciding.best, each).empty();
     });
   }
 
@@ -258,7 +258,8 @@ class ComparisonReport {
                  ? ""
                  : formatted(pattern, some.size() > 4 ? first_few(some, 3) : enumerated(some));
     };
-    const bool wins = level.empty() && safer.empty() && unknown.empty() && !breaks_guardrail(best);
+    const bool wins =
+        level.empty() && safer.empty() && unknown.empty() && !breaks_guardrail(compared);
     const bool is_failures = metric.is_share_of_failures();
     const std::string lead = formatted(
         "{} {} the {} {}, {}{}.", value_in_sentence(axis_, best), wins ? "wins with" : "has",
