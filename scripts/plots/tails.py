@@ -50,10 +50,11 @@ def share_axis(ax):
 
 def of_selections(kind: str, results: Results, metrics: list[str] | None) -> Results:
     """Gives each series a line for each selection that the metrics name."""
-    wanted = dict.fromkeys(name.partition("{")[2].removesuffix("}") for name in metrics or [""])
-    for name in metrics or []:
-        if not re.match(r"(p[\d.]+|mean|max|failed|throughput)(\{|$)", name):
-            raise NoData(f"{kind}: {name} is no metric of the clients' latencies")
+    latency = re.compile(r"(p[\d.]+|mean|max|failed|throughput)(\{|$)")
+    names = [name for name in metrics if latency.match(name)] if metrics else [""]
+    if not names:
+        raise NoData(f"{kind}: --metrics names no metric of the clients' latencies")
+    wanted = dict.fromkeys(name.partition("{")[2].removesuffix("}") for name in names)
     series = [replace(each, label=f"{each.label}, {tags}", latency=each.selections.get(tags, []))
               if tags else each for each in results.series for tags in wanted]
     return results.only(series)
