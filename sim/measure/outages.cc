@@ -20,7 +20,7 @@ std::optional<Outage> longer_outage(const std::optional<Outage>& a,
   if (event == RequestEvent::began) {
     if (!ongoing_) ongoing_ = Outage{{at, at}, {}, 0, 0, /*is_first=*/!has_succeeded_};
     if (open_++ == 0) ongoing_->pause = excused_ + (at - ongoing_->to);
-    if (std::exchange(is_abandoned_, false)) excused_ = ongoing_->pause;
+    if (std::exchange(is_abandoned_, false) || excuses_pauses_) excused_ = ongoing_->pause;
     ++ongoing_->requests;
     return nullptr;
   }

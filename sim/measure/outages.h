@@ -48,6 +48,11 @@ class LatestRequest {
 // Follows one set of requests in constant memory.
 class OutageTracker {
  public:
+  OutageTracker() = default;
+  // Two failures that are far apart say little about the time between them if the requests are only
+  // a sample of the traffic. Then `excuses_pauses` lets no pause count.
+  explicit OutageTracker(bool excuses_pauses) : excuses_pauses_(excuses_pauses) {}
+
   // Takes the events in the order of time. Returns the outage that the event ends, or null. The
   // pointer is valid until the next call.
   const Outage* record(RequestEvent event, Time at);
@@ -71,6 +76,7 @@ class OutageTracker {
  private:
   const Outage* end_outage(Time at);
 
+  bool excuses_pauses_ = false;
   std::uint64_t open_ = 0;
   bool has_succeeded_ = false;
   std::optional<Outage> ongoing_;  // Its end is its last failure so far.

@@ -24,7 +24,8 @@ ClientMetrics::ClientMetrics(const Scenario& scenario, bool splits_at_faults)
     if (!group.forwards() || !group.traits().splits_keys || !scenario.workload) continue;
     classes_.emplace(scenario);
     writes.has_only_writes = std::ranges::any_of(operations_of(*scenario.workload), is_write);
-    shards_.resize(std::max(shards_.size(), group.members.size()), {writes, availability});
+    shards_.resize(std::max(shards_.size(), group.members.size()),
+                   {writes, availability, /*excuses_pauses=*/true});
   }
   if (!splits_at_faults || scenario.faults.empty()) return;
   const RequestSelection not_yet{.span = {Time::max(), Time::max()}};

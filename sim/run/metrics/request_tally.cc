@@ -3,10 +3,11 @@
 namespace ballast {
 
 RequestTally::RequestTally(const RequestSelection& selection,
-                           const AvailabilityTally& empty_availability)
+                           const AvailabilityTally& empty_availability, bool excuses_pauses)
     : selection_(selection),
       selected_{selection},
-      open_requests_{.availability = empty_availability} {}
+      open_requests_{.availability = empty_availability},
+      outages_(excuses_pauses) {}
 
 void RequestTally::record(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;

@@ -30,7 +30,8 @@ struct FinalOutage {
 // follows only the outage that was under way.
 class RequestTally {
  public:
-  RequestTally(const RequestSelection& selection, const AvailabilityTally& empty_availability);
+  RequestTally(const RequestSelection& selection, const AvailabilityTally& empty_availability,
+               bool excuses_pauses = false);
 
   void record(const HistoryLine& line);
   // `asking` is the period of the workload, and `begun` counts all requests of the run so far.
