@@ -220,22 +220,14 @@ class Outages final : public Explainer, public RunListener {
     failures_since_success_.clear();
   }
 
-  // A node forgets the voters that it knew only after the listeners have seen it boot.
-  OccurrenceMask wants() const override { return mask_of(OccurrenceKind::booted); }
+  OccurrenceMask wants() const override {
+    return mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed) |
+           mask_of(OccurrenceKind::booted);
+  }
   void see(const Occurrence& seen, const World& /*world*/) override {
-    const std::size_t group = run_.observer.group_of(seen.node);
-    if (!run_.observer.voters()[group].counts_all(seen.node))
-      (voters_since_[seen.at] = run_.observer.voters())[group].forget(seen.node);
-  }
-
-  FactSet wanted_facts() const override {
-    FactSet wanted = Voters::interests();
-    return wanted |= facts<Downloaded, Elected, CommandAnswered>();
-  }
-  void hear(const StatedFact& seen) override {
-    const std::uint64_t changes = run_.observer.connectivity_changes();
-    if (std::exchange(connectivity_changes_, changes) != changes)
-      voters_since_[seen.at] = run_.observer.voters();
+    keep_voters();
+    last_seen_at_ = seen.at;
+    if (seen.what != OccurrenceKind::stated) return;
     const auto* chunk = seen.fact->get_if<Downloaded>();
     if (chunk == nullptr) return;
     Download& download = downloads_[seen.node];
@@ -245,6 +237,7 @@ class Outages final : public Explainer, public RunListener {
   }
 
   void end_duration(const MeasuredRun& run) override {
+    keep_voters();
     const Time now = run.world.now();
     add(outages_.longest(now));
     // The wait for a service to boot must not hide what happened later.
@@ -289,6 +282,13 @@ class Outages final : public Explainer, public RunListener {
     }
   }
 
+  // The voters change after the listeners have seen the occurrence that changes them.
+  void keep_voters() {
+    const std::uint64_t changes = run_.observer.connectivity_changes();
+    if (std::exchange(connectivity_changes_, changes) != changes)
+      voters_since_.insert_or_assign(last_seen_at_, run_.observer.voters());
+  }
+
   void add(const std::optional<Outage>& outage) {
     const auto is_same = [&](const OutageReport& each) { return each.outage.from == outage->from; };
     if (!outage || std::ranges::any_of(reports_, is_same)) return;
@@ -328,6 +328,7 @@ class Outages final : public Explainer, public RunListener {
   std::map<NodeId, Download> downloads_;  // Has the latest of each node.
   std::map<Time, std::vector<Voters>> voters_since_{{Time{}, run_.observer.voters()}};
   std::uint64_t connectivity_changes_ = 0;
+  Time last_seen_at_;
 
   std::vector<OutageReport> reports_;
   std::optional<Time> down_since_;
