@@ -80,11 +80,14 @@ std::vector<Metric> ask_of_cells(std::span<CellPlan> cells, const std::string& m
   const std::vector<Requirement> required = parse_requirements("--require", bounds, scenarios);
   const std::vector<Metric> asked = parse_metrics(metrics, scenarios);
   for (CellPlan& cell : cells) {
-    require_bounds(cell.scenario, required, asked);
-    std::vector<std::string>& arguments = cell.spec.arguments;
+    ask_for_metrics(cell.scenario, asked);
+    require_bounds(cell.scenario, required);
+    std::vector<std::string> names;
     for (const Metric& each : asked) {
-      if (changes_workload(each)) arguments.insert(arguments.end(), {"--metrics", each.name});
+      if (changes_workload(each, cell.scenario)) names.push_back(each.name);
     }
+    std::vector<std::string>& arguments = cell.spec.arguments;
+    if (!names.empty()) arguments.insert(arguments.end(), {"--metrics", joined(names, ",")});
   }
   return asked;
 }

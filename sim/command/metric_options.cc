@@ -122,10 +122,10 @@ std::vector<Requirement> parse_requirements(std::string_view option,
   return required;
 }
 
-void require_bounds(Scenario& scenario, std::span<const Requirement> bounds,
-                    std::span<const Metric> further) {
+void require_bounds(Scenario& scenario, std::span<const Requirement> bounds) {
   for (const Requirement& bound : bounds) {
     if (!scenario.expect) scenario.expect = ExpectSpec{};
+    ask_for_metrics(scenario, {&bound.metric, 1});
     std::vector<Requirement>& all = scenario.expect->bounds;
     const auto known = std::ranges::find(all, bound.metric.name,
                                          [](const Requirement& each) { return each.metric.name; });
@@ -139,8 +139,6 @@ void require_bounds(Scenario& scenario, std::span<const Requirement> bounds,
                                  bound.metric.name, bound_text(*known), bound_text(bound))};
     }
   }
-  ask_for_metrics(scenario, further);
-  for (const Requirement& bound : bounds) ask_for_metrics(scenario, {&bound.metric, 1});
 }
 
 Ratio may_miss_of(const Arguments& arguments) {

@@ -28,10 +28,8 @@ std::vector<Requirement> parse_requirements(std::string_view option,
                                             std::span<const Scenario> scenarios);
 
 // Adds the bounds to the scenario's `expect`. A metric has one bound there, so the stricter one
-// stays. Throws UsageError if neither is stricter. It also asks for the `further` metrics, because
-// what a metric may change in the workload depends on all bounds.
-void require_bounds(Scenario& scenario, std::span<const Requirement> bounds,
-                    std::span<const Metric> further = {});
+// stays. Throws UsageError if neither is stricter.
+void require_bounds(Scenario& scenario, std::span<const Requirement> bounds);
 
 // The metrics that any of the scenarios has.
 std::vector<Metric> metrics_for_all(std::span<const Scenario> scenarios);

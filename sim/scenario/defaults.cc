@@ -31,7 +31,8 @@ void derive_early_defaults(const Value& file, Scenario& s) {
                  .transport = !s.network.transport,
                  .retry_after = lacks("retry_after"),
                  .final_reads = lacks("final_reads"),
-                 .write_once = lacks("write_once")};
+                 .write_once = lacks("write_once"),
+                 .rate = s.workload && s.workload->load};
   const auto uses_tcp = [](const NodeGroup& group) { return group.traits().uses_tcp; };
   if (!s.network.transport && (!s.hardware.empty() || std::ranges::any_of(s.groups, uses_tcp)))
     s.network.transport = Transport::tcp;
@@ -52,14 +53,19 @@ bool derive_late_defaults(const Value& file, Scenario& s, const Value* earlier_t
          await_servers(file, s, r);
 }
 
-// Whether the user has made a claim that fresh keys could make true, as on stale reads.
+// Whether the user has asked a question that fresh keys would answer too well.
 static bool needs_contention(const Scenario& s) {
-  const auto has_bound = [&](const MetricInfo& each) { return has_bound_on(each, s); };
+  const auto needs_it = [&](const Metric& each) { return needs_shared_keys(each, s); };
   return (s.check.linearizable && !s.check.linearizable->as_promised) ||
-         std::ranges::any_of(meter_metrics(s.node_groups()), has_bound);
+         std::ranges::any_of(s.asked_metrics, needs_it);
 }
 
 void turn_on_final_reads(Scenario& s) {
+  // An option may ask that question after the file has been read.
+  if (s.operations_on_shared_keys && needs_contention(s)) {
+    s.workload->operations = *std::exchange(s.operations_on_shared_keys, {});
+    s.workload->write_once = false;
+  }
   if (s.client_count() == 0 || !s.open_keys.final_reads || s.workload->final_reads) return;
   Workload& workload = *s.workload;
   const std::vector<const NodeGroup*> stores = s.serving_groups(s.workload_target());
@@ -77,7 +83,8 @@ void turn_on_final_reads(Scenario& s) {
   fresh.write_once = true;
   if (fresh.operations.weights() == served_operations(*stores.front()).weights())
     fresh.operations = {.read = 1, .write = 1, .custom = fresh.operations.custom};
-  if (fresh.problem().empty()) workload = std::move(fresh);
+  if (!fresh.problem().empty()) return;
+  s.operations_on_shared_keys = std::exchange(workload, std::move(fresh)).operations;
 }
 
 bool shows_overwritten_losses(const Scenario& s) {

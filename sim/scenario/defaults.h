@@ -14,7 +14,8 @@ bool derive_late_defaults(const Value& file, Scenario& scenario, const Value* ea
                           Reader& r);
 
 // Gives a store's clients the final reads that lost_writes needs. If overwriting could hide a loss,
-// they also write each key once, unless the user has chosen keys or operations that rule that out.
+// they also write each key once, unless the user's keys, operations, checks or metrics rule that
+// out.
 void turn_on_final_reads(Scenario& scenario);
 // A history cannot tell whether a value was lost before it was overwritten. The checks of a
 // built-in linearizable store see its insides, and would report that loss as a violation.

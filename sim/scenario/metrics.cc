@@ -96,9 +96,18 @@ bool needs_for_metrics(const Scenario& scenario, MetricNeeds needs) {
   });
 }
 
-bool changes_workload(const Metric& metric) {
-  return std::ranges::any_of(service_metrics(), [&](const ServiceMetric& each) {
+bool changes_workload(const Metric& metric, const Scenario& scenario) {
+  const auto needs_final_reads = [&](const ServiceMetric& each) {
     return each.needs == MetricNeeds::final_reads && each.info.name == metric.figure();
+  };
+  return needs_for_metrics(scenario, MetricNeeds::final_reads) &&
+         (std::ranges::any_of(service_metrics(), needs_final_reads) ||
+          needs_shared_keys(metric, scenario));
+}
+
+bool needs_shared_keys(const Metric& metric, const Scenario& scenario) {
+  return std::ranges::any_of(meter_metrics(scenario.node_groups()), [&](const MetricInfo& each) {
+    return each.needs_shared_keys && each.name == metric.name;
   });
 }
 

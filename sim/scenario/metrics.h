@@ -109,7 +109,9 @@ std::vector<Metric> asked_instances_of(const ServiceMetric& metric, const Scenar
 // Whether the scenario asks for a metric with these needs.
 bool needs_for_metrics(const Scenario& scenario, MetricNeeds needs);
 // Whether asking for the metric may change the run, so that a repeat must ask for it too.
-bool changes_workload(const Metric& metric);
+bool changes_workload(const Metric& metric, const Scenario& scenario);
+// See MetricInfo.
+bool needs_shared_keys(const Metric& metric, const Scenario& scenario);
 // Appends the metric if it is new. The mean of a selection brings that selection's `failed` along.
 void add_asked_metric(std::vector<Metric>& metrics, const Metric& metric);
 // Lets the runs of a validated scenario measure these metrics too.

@@ -186,8 +186,8 @@ bool does_traffic_follow_capacity(const Scenario& a, const Scenario& b) {
   const auto per_mille = [](const OfferedLoad& jobs) {
     return (jobs.offered * 1000 + jobs.capacity / 2) / jobs.capacity;
   };
-  return x.known() && y.known() && x.offered != y.offered && x.capacity != y.capacity &&
-         per_mille(x) == per_mille(y);
+  return a.open_keys.rate && b.open_keys.rate && x.known() && y.known() && x.offered != y.offered &&
+         x.capacity != y.capacity && per_mille(x) == per_mille(y);
 }
 
 std::optional<Note> overload_warning(const Scenario& scenario) {

@@ -18,8 +18,7 @@ Duration mean_gap(const Workload& workload);
 // "the load is 0.90: ...", or nothing if that is not known.
 std::string load_of(const Scenario& scenario);
 
-// Whether the capacities differ, and the requests are the same share of each, as under one
-// workload.load.
+// Whether the capacities differ, and workload.load gives both the same share of theirs.
 bool does_traffic_follow_capacity(const Scenario& a, const Scenario& b);
 
 // A warning if the offered load reaches the capacity, so that queues grow without bound. Empty if

@@ -484,11 +484,14 @@ struct OpenKeys {
   bool retry_after = false;
   bool final_reads = false;
   bool write_once = false;
+  bool rate = false;  // It follows from workload.load.
 };
 
 // A validated file, with what the commands know about it.
 struct Scenario : ScenarioFormat, SweepState {
   OpenKeys open_keys;
+  // The workload had these operations before turn_on_final_reads() gave it fresh keys.
+  std::optional<OperationMix> operations_on_shared_keys;
   // The metrics of --metrics and of `expect`.
   std::vector<Metric> asked_metrics;
   // These notes were found when the scenario was read; see notes_of().

@@ -189,6 +189,13 @@ def test_one_shard_does_not_hide_the_failover_of_another(fault, folder):
 
 
 @pytest.mark.needs("raft", "placement")
+def test_two_lost_writes_to_a_cold_shard_are_no_failover(folder):
+    workload = SHARDS["workload"] | {"popularity": {"zipf": 1.5}, "timeout": "200ms"}
+    scenario = SHARDS | {"duration": "30s", "network": {"loss": "3%"}, "workload": workload}
+    answer(folder, scenario, "--seed", "3", "--require", "failover_time<1s")
+
+
+@pytest.mark.needs("raft", "placement")
 def test_the_time_of_slow_requests_is_not_booked_at_the_client(folder):
     scenario = SHARDS | {"faults": [{"at": "5s", "for": "4s", "cut": {"from": "router", "to": 2}}]}
     parts = answer(folder, scenario)["slowest"]["parts"]
@@ -243,6 +250,20 @@ def test_the_latency_of_writes_leaves_out_the_warm_up(folder):
 def test_a_bound_on_lost_writes_hides_no_other_failure(claim, code, folder):
     answer(folder, WEAK_STORE | claim, code=code)
     answer(folder, WEAK_STORE | claim, "--require", "lost_writes=0", code=code)
+
+
+@pytest.mark.needs("replication")
+def test_the_keys_follow_from_all_questions_wherever_they_are_asked(folder):
+    def fingerprint(expect, *bounds):
+        (folder / "s.json").write_text(json.dumps(WEAK_STORE | {"expect": expect}))
+        words = [word for each in bounds for word in ("--require", each)]
+        done = simulator.ballast("run", "s.json", "--json", *words, code=None)
+        return json.loads(done.stdout)["fingerprint"]
+
+    fresh, shared = fingerprint({"lost_writes": 0}), fingerprint({"lost_writes": 0, "stale_reads": 0})
+    assert fresh != shared
+    assert fingerprint({"lost_writes": 0}, "stale_reads=0") == shared
+    assert fingerprint({"lost_writes": 0, "write_latency": "<1s"}) == fresh
 
 
 @pytest.mark.needs("replication")

@@ -23,8 +23,10 @@ constexpr MetricInfo read_latency{"read_latency", MetricUnit::duration,
 constexpr MetricInfo messages{"data_messages", MetricUnit::number,
                               "Messages among clients and replicas per answered operation."};
 constexpr MetricInfo stale_reads{
-    "stale_reads", MetricUnit::share,
-    "Reads of a value that a completed write had replaced before they began."};
+    .name = "stale_reads",
+    .unit = MetricUnit::share,
+    .summary = "Reads of a value that a completed write had replaced before they began.",
+    .needs_shared_keys = true};
 constexpr MetricInfo unclean_elections{
     "unclean_elections", MetricUnit::count,
     "Promotions of a replica from outside the in-sync set, which may lose writes."};

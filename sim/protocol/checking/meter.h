@@ -65,6 +65,8 @@ struct MetricInfo {
   std::uint64_t calm_value = 0;  // The metric has this value in a run in which nothing goes wrong.
   // A guardrail is a metric in which the winner of a comparison must not be worse in silence.
   bool is_guardrail = false;
+  // The metric would look better if each write had a key of its own.
+  bool needs_shared_keys = false;
 };
 
 // What a run has observed of a metric: its exact value, a limit that the value reaches at least, or

@@ -128,8 +128,8 @@ ExitCode execute_run(const Arguments& arguments) {
   if (!loaded.scenario) throw loaded.error;
   Scenario& scenario = *loaded.scenario;
   if (seed) scenario.seed = *seed;
-  const std::vector<Metric> asked = parse_metrics(arguments.text("--metrics"), {&scenario, 1});
-  require_bounds(scenario, parse_requirements("--require", options.require, {&scenario, 1}), asked);
+  ask_for_metrics(scenario, parse_metrics(arguments.text("--metrics"), {&scenario, 1}));
+  require_bounds(scenario, parse_requirements("--require", options.require, {&scenario, 1}));
 
   const std::string again =
       own_command("run") + shell_quoted(options.file) + " --seed " + std::to_string(scenario.seed) +

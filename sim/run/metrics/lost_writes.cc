@@ -102,12 +102,13 @@ MetricValue lost_write_count(const MeasuredRun& run, const Metric&) {
 }
 
 const RegisterMetric lost_writes_metric(
-    {.info = {.name = "lost_writes",
-              .unit = MetricUnit::count,
-              .summary =
-                  "The acknowledged writes that the final reads miss at every server. Asking "
-                  "for it turns on workload.final_reads, and workload.write_once if the "
-                  "workload chooses no keys, and no other claim of yours needs shared ones."},
+    {.info =
+         {.name = "lost_writes",
+          .unit = MetricUnit::count,
+          .summary =
+              "The acknowledged writes that the final reads miss at every server. Asking "
+              "for it turns on workload.final_reads, and workload.write_once if the "
+              "workload chooses no keys, and you ask for neither stale_reads nor linearizability."},
      .rank = 80,
      .needs = MetricNeeds::final_reads,
      .covers_later_phases = true,
