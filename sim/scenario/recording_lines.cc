@@ -72,14 +72,15 @@ RecordingLines::RecordingLines(const std::string& name, Problems& problems,
 // rsyslog may write "PREFIX: message repeated 9 times: [ TEXT]" in place of so many equal lines.
 void RecordingLines::unfold_line() {
   constexpr std::string_view opening = ": message repeated ", middle = " times: [";
-  const std::size_t start = line_.ends_with(']') ? line_.find(opening) : line_.npos;
-  if (start >= line_.find('"')) return;
+  const std::string_view line = line_.substr(0, line_.find_last_not_of(' ') + 1);
+  const std::size_t start = line.ends_with(']') ? line.find(opening) : line.npos;
+  if (start == line.npos || start > line.find('"')) return;
   std::uint32_t copies = max_lines + 1;
   const std::string_view rest(
-      std::from_chars(line_.data() + start + opening.size(), line_.end(), copies).ptr,
-      line_.end() - 1);
+      std::from_chars(line.data() + start + opening.size(), line.end(), copies).ptr,
+      line.end() - 1);
   if (!rest.starts_with(middle) || copies == 0) return;
-  unfolded_.assign(line_.substr(0, start + 1)).append(rest.substr(middle.size()));
+  unfolded_.assign(line.substr(0, start + 1)).append(rest.substr(middle.size()));
   line_ = unfolded_;
   copies_left_ = copies - 1;
 }

@@ -61,19 +61,22 @@ def test_a_name_of_nginx_gives_its_unit_only_to_what_nginx_has_written(folder):
     line["body_bytes_sent"] = 6
     assert services(folder, lines_of([line])) == [1_400_000]
     assert services(folder, lines_of([line | {"upstream": {"response_time": 1.2}}])) == [1_200_000]
-    assert len(errors(folder, lines_of([line | {"request_time": 18}]))) == 1
+    for doubtful in ({"request_time": 18}, {"request_time": 3, "upstream_response_time": 0.5},
+                     {"request_time": None, "app": {"path": "/a", "upstreamResponseTime": 18.4}}):
+        assert len(errors(folder, lines_of([line | doubtful]))) == 1
     tries = {"time": iso(0), "path": "/a", "upstreamResponseTime": "0.001, 0.020"}
     assert services(folder, lines_of([tries])) == [20_000]
 
 
 @pytest.mark.needs("proxies")
 def test_a_decimal_point_moves_no_arrival(folder):
-    def arrivals(first, second):
+    def arrivals(first, second, unit="ms"):
         lines = nginx("TIME").splitlines(keepends=True)
         text = lines[0].replace("TIME", first) + lines[1].replace("TIME", second)
-        return [at for at, _, _ in played(folder, text, "r.txt#service=:ms")]
+        return [at for at, _, _ in played(folder, text, f"r.txt#service=:{unit}")]
 
     assert arrivals("10.0", "400.0") == arrivals("10.000", "400.000") == arrivals("10", "400")
+    assert arrivals("1", "3", "s") == arrivals("10", "400")
 
 
 @pytest.mark.needs("proxies")
@@ -81,7 +84,7 @@ def test_a_decimal_point_moves_no_arrival(folder):
                                   json.dumps({"at": iso(0), "service": "20ms", "key": "a"})])
 def test_a_line_that_syslog_has_folded_counts_as_often_as_it_came(line, folder):
     prefix = "Jan 31 12:00:00 web nginx: "
-    text = f"{prefix}{line}\n{prefix}message repeated 9 times: [ {line}]\n"
+    text = f"{prefix}{line}\n{prefix}message repeated 9 times: [ {line}] \n"
     assert services(folder, text) == [20_000] * 10
     [error] = errors(folder, text.replace("9 times", "99999999999 times"))
     assert error["code"] == "too_large"

@@ -21,7 +21,7 @@ bool describes_request(const Value& object) {
 // their own names only if it describes a request, and only for what the objects around it have not
 // said.
 void read_members(const Value& object, LineFields& fields, bool is_nested = false,
-                  bool is_of_nginx = false) {
+                  bool is_within_nginx = false) {
   const auto has = [&](std::string_view key) { return object.find(key) != nullptr; };
   const bool is_of_envoy =
       has("response_flags") ||
@@ -30,14 +30,15 @@ void read_members(const Value& object, LineFields& fields, bool is_nested = fals
   constexpr std::string_view marks_of_nginx[] = {"msec",          "time_local",
                                                  "time_iso8601",  "body_bytes_sent",
                                                  "upstream_addr", "upstream_response_time"};
-  is_of_nginx |= std::ranges::any_of(marks_of_nginx, has);
+  const bool is_of_nginx = std::ranges::any_of(marks_of_nginx, has);
   const LineFields outer = fields;
   const bool has_own_names = !is_nested || describes_request(object);
   for (const Value& member : object.children) {
     if (member.is(Value::Kind::object) || member.is(Value::Kind::array)) continue;
     Field field = field_named(object.key + "_" + member.key);
-    if (field.role == Role::none && has_own_names) field = field_named(member.key, is_of_envoy);
-    field.is_writer_known = is_of_nginx;
+    const bool has_outer_name = field.role != Role::none;
+    if (!has_outer_name && has_own_names) field = field_named(member.key, is_of_envoy);
+    field.is_writer_known = is_of_nginx || (has_outer_name && is_within_nginx);
     if (!outer.has(field.role)) fields.set(field, member.text);
   }
   for (const Value& member : object.children) {

@@ -207,13 +207,15 @@ bool LineFields::set_further_fields(std::string_view rest) {
     }
   }
   has_unnamed_times_ = !times.empty();
-  const bool has_named_time = has(total) || has(upstream);
-  if (times.empty() && !has_named_time && !numbers.empty()) {
+  bool is_of_another_program =
+      !times.empty() && is_time_of_nginx(times.front()) && !unit_.empty() && unit_ != "s";
+  if (times.empty() && !has(total) && !has(upstream) && !numbers.empty()) {
     has_unknown_times_ = numbers.size() > 1;
     set({.role = total, .name = numbers.front()}, numbers.front());
+    is_of_another_program = true;
   }
-  // nginx logs seconds. Apache's combined format has the date of the request's start.
-  if (!has_named_time && !has_msec && !unit_.empty() && unit_ != "s") std::swap(at(start), at(end));
+  // nginx logs seconds with three decimals. Apache's format has the date of the request's start.
+  if (is_of_another_program && !has_msec) std::swap(at(start), at(end));
   for (const std::string_view each : times)
     set({has(total) ? upstream : total, has_msec ? "s" : "", each}, each);
   has_unknown_times_ |= has_other_time && !has(total) && !has(upstream);
@@ -229,10 +231,12 @@ void LineFields::add_times(LoggedRequest& out) const {
   const Duration before = length(reading) + length(queued) + length(connecting);
   out.is_whole_request = !at(upstream).time && !has(connecting);
   out.response = at(upstream).time;
-  // Without its unit, the proxy's time is of no use, but also of no harm beside the server's.
-  if (const Entry& used = at(text(upstream).empty() || text(upstream) == "-" ? total : upstream);
-      used.lacks_unit)
-    out.lacks_unit = used.name;
+  // Beside the server's time, the proxy's may lack its unit. nginx's own may not, because it would
+  // then move only some of the arrivals.
+  const bool needs_total = text(upstream).empty() || text(upstream) == "-" ||
+                           (at(total).lacks_unit && field_named(at(total).name).unit == "s");
+  if (at(upstream).lacks_unit) out.lacks_unit = at(upstream).name;
+  if (needs_total && at(total).lacks_unit) out.lacks_unit = at(total).name;
   if (!out.response && at(total).time >= before) out.response = length(total) - before;
   if (has(start)) {
     out.arrival = length(reading);
