@@ -451,9 +451,6 @@ RunRow measure_load(const Scenario& scenario, OfferedLoad load, const LoadPlan& 
               .has_given_up = recorder.has_given_up,
               .misses_faults = recorder.misses_faults,
               .busiest = busiest_by_group(s, recorder)};
-  // An open request that has failed since is among the failures.
-  if (keeps_its_times(s))
-    row.load.backlog_growth -= static_cast<std::int64_t>(outcome.service.open_requests.failures);
   for (const Usage& used : recorder.usage) {
     row.load.refused += used.refused;
     row.load.arrivals_at_servers += used.requests;
