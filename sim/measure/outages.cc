@@ -19,8 +19,8 @@ std::optional<Outage> longer_outage(const std::optional<Outage>& a,
 [[gnu::flatten]] const Outage* OutageTracker::record(RequestEvent event, Time at) {
   if (event == RequestEvent::began) {
     if (!ongoing_) ongoing_ = Outage{{at, at}, {}, 0, 0, /*is_first=*/!has_succeeded_};
-    if (open_++ == 0) ongoing_->pause = excused_ + (at - ongoing_->to);
-    if (std::exchange(is_abandoned_, false) || excuses_pauses_) excused_ = ongoing_->pause;
+    if (open_++ == 0) ongoing_->pause += at - ongoing_->to;
+    if (std::exchange(is_abandoned_, false)) excused_ = ongoing_->pause;
     ++ongoing_->requests;
     return nullptr;
   }
@@ -28,7 +28,7 @@ std::optional<Outage> longer_outage(const std::optional<Outage>& a,
   --open_;
   if (event == RequestEvent::failed) {
     ++ongoing_->failures;
-    ongoing_->pause = excused_;
+    if (!doubts_failures_) ongoing_->pause = excused_;
     ongoing_->to = at;
     return nullptr;
   }

@@ -48,16 +48,14 @@ class LatestRequest {
 // Follows one set of requests in constant memory.
 class OutageTracker {
  public:
-  OutageTracker() = default;
-  // Two failures that are far apart say little about the time between them if the requests are only
-  // a sample of the traffic. Then `excuses_pauses` lets no pause count.
-  explicit OutageTracker(bool excuses_pauses) : excuses_pauses_(excuses_pauses) {}
-
   // Takes the events in the order of time. Returns the outage that the event ends, or null. The
   // pointer is valid until the next call.
   const Outage* record(RequestEvent event, Time at);
   // Does the same for the success of a request whose beginning it has not been told.
   const Outage* record_other_success(Time at);
+
+  // While this is set, a failure may be bad luck, so the pauses before it still do not count.
+  void doubt_failures(bool doubts) { doubts_failures_ = doubts; }
 
   // The outage that has not ended yet. It lasts until `now`, or until its last request has failed.
   std::optional<Outage> ongoing(Time now) const;
@@ -76,7 +74,7 @@ class OutageTracker {
  private:
   const Outage* end_outage(Time at);
 
-  bool excuses_pauses_ = false;
+  bool doubts_failures_ = false;
   std::uint64_t open_ = 0;
   bool has_succeeded_ = false;
   std::optional<Outage> ongoing_;  // Its end is its last failure so far.
@@ -89,7 +87,7 @@ class OutageTracker {
 
 // Tells an outage from a run of bad luck. Suppose that each request goes unserved independently, as
 // `unserved` of `asked` did. Returns whether the chance is below 5 % that any of `attempts`
-// requests begins a streak of so many unserved ones. No metric or bound depends on this test.
+// requests begins a streak of so many unserved ones.
 bool is_streak_significant(std::uint64_t streak, std::uint64_t unserved, std::uint64_t asked,
                            std::uint64_t attempts);
 

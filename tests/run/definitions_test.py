@@ -189,6 +189,14 @@ def test_one_shard_does_not_hide_the_failover_of_another(fault, folder):
 
 
 @pytest.mark.needs("raft", "placement")
+def test_a_short_timeout_does_not_shorten_the_failover_of_a_shard(folder):
+    scenario = SHARDS | {"workload": SHARDS["workload"] | {"timeout": "50ms"},
+                         "faults": [{"at": "5s", "for": "4s",
+                                     "cut": {"from": "router", "to": "high"}}]}
+    assert 3.5 * SECOND < answer(folder, scenario)["metrics"]["failover_time_ns"] < 4.5 * SECOND
+
+
+@pytest.mark.needs("raft", "placement")
 def test_two_lost_writes_to_a_cold_shard_are_no_failover(folder):
     workload = SHARDS["workload"] | {"popularity": {"zipf": 1.5}, "timeout": "200ms"}
     scenario = SHARDS | {"duration": "30s", "network": {"loss": "3%"}, "workload": workload}
@@ -260,7 +268,8 @@ def test_the_keys_follow_from_all_questions_wherever_they_are_asked(folder):
         done = simulator.ballast("run", "s.json", "--json", *words, code=None)
         return json.loads(done.stdout)["fingerprint"]
 
-    fresh, shared = fingerprint({"lost_writes": 0}), fingerprint({"lost_writes": 0, "stale_reads": 0})
+    fresh = fingerprint({"lost_writes": 0})
+    shared = fingerprint({"lost_writes": 0, "stale_reads": 0})
     assert fresh != shared
     assert fingerprint({"lost_writes": 0}, "stale_reads=0") == shared
     assert fingerprint({"lost_writes": 0, "write_latency": "<1s"}) == fresh

@@ -24,8 +24,7 @@ ClientMetrics::ClientMetrics(const Scenario& scenario, bool splits_at_faults)
     if (!group.forwards() || !group.traits().splits_keys || !scenario.workload) continue;
     classes_.emplace(scenario);
     writes.has_only_writes = std::ranges::any_of(operations_of(*scenario.workload), is_write);
-    shards_.resize(std::max(shards_.size(), group.members.size()),
-                   {writes, availability, /*excuses_pauses=*/true});
+    shards_.resize(std::max(shards_.size(), group.members.size()), {writes, availability});
   }
   if (!splits_at_faults || scenario.faults.empty()) return;
   const RequestSelection not_yet{.span = {Time::max(), Time::max()}};
@@ -46,7 +45,7 @@ std::vector<const RequestTally*> ClientMetrics::witnesses_of_leaders() const {
 void ClientMetrics::record(const HistoryLine& line, const FaultsSoFar& faults) {
   const ClientOperation& op = *line.operation;
   for (RequestTally& each : tallies_) each.record(line);
-  if (RequestTally* shard = shard_of(op)) shard->record(line);
+  if (RequestTally* shard = shard_of(op)) shard->record_as_part(line, measured());
   OperationTally& tally = operations_[op.operation];
   if (line.invocation) {
     ++tally.invoked;

@@ -139,11 +139,10 @@ const RegisterMetric write_outage_metric(
 const RegisterMetric failover_time_metric(
     {.info = {.name = "failover_time",
               .unit = MetricUnit::duration,
-              .summary =
-                  "The longest time without a leader, or the write_outage if that is longer; "
-                  "without writes, longest_outage takes that place. So does the wait of the "
-                  "writes to one shard. A leader is lost when it crashes, freezes, steps "
-                  "down or cannot reach a quorum.",
+              .summary = "The longest time without a leader, or the write_outage of the service or "
+                         "of a shard if that is longer; without writes, longest_outage takes that "
+                         "place. A leader is lost when it crashes, freezes, steps down or cannot "
+                         "reach a quorum.",
               .shown = MetricShown::after_trouble},
      .rank = 50,
      .only_grows = true,

@@ -3,11 +3,10 @@
 namespace ballast {
 
 RequestTally::RequestTally(const RequestSelection& selection,
-                           const AvailabilityTally& empty_availability, bool excuses_pauses)
+                           const AvailabilityTally& empty_availability)
     : selection_(selection),
       selected_{selection},
-      open_requests_{.availability = empty_availability},
-      outages_(excuses_pauses) {}
+      open_requests_{.availability = empty_availability} {}
 
 void RequestTally::record(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
@@ -30,6 +29,17 @@ void RequestTally::record(const HistoryLine& line) {
   AvailabilityTally& availability = open_requests_.availability;
   availability.add(availability.is_good(op.succeeded(), op.returned - op.invoked),
                    time_until_end(op));
+}
+
+void RequestTally::record_as_part(const HistoryLine& line, const RequestTally& whole) {
+  if (const std::optional<Outage> outage = outages_.ongoing(line.at()); outage && line.failure) {
+    const std::uint64_t streak = outage->failures + 1;
+    const std::uint64_t failed = std::max(whole.requests().failed, streak) - streak;
+    // By Laplace's rule, the rate is above 0 even if no other request has failed.
+    const std::uint64_t ended = whole.requests().answered.count() + failed;
+    outages_.doubt_failures(!is_streak_significant(streak, failed + 1, ended + 2, begun_));
+  }
+  record(line);
 }
 
 // A success shows that the service works, whenever its request began.

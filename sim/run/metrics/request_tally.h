@@ -30,10 +30,13 @@ struct FinalOutage {
 // follows only the outage that was under way.
 class RequestTally {
  public:
-  RequestTally(const RequestSelection& selection, const AvailabilityTally& empty_availability,
-               bool excuses_pauses = false);
+  RequestTally(const RequestSelection& selection, const AvailabilityTally& empty_availability);
 
   void record(const HistoryLine& line);
+  // Does the same for a part of the `whole`, which has taken the line. A part may get so few
+  // requests that its failures are far apart by chance. So the time between them counts only once
+  // they are too many in a row for the rate of failures of the whole.
+  void record_as_part(const HistoryLine& line, const RequestTally& whole);
   // `asking` is the period of the workload, and `begun` counts all requests of the run so far.
   void end_duration(Time now, const Period& asking, std::uint64_t begun, bool may_be_over);
   // Accounts for an open request whose end will not be simulated. One that is overdue has waited
