@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -36,7 +37,7 @@ struct SweepPlan {
   bool until_covered = false;  // The sweep stops once every coverage goal has been reached.
   bool expect_violation = false;
   std::uint64_t min_runs = 1;
-  Ratio may_miss = {0, 1};  // This share of the runs of a cell may miss a bound.
+  std::optional<Ratio> may_miss = {};  // This share of the runs of a cell may miss a bound.
   // The trace settings apply only when a failure is run again to record it.
   TraceLevel trace = TraceLevel::messages;
   std::uint64_t trace_cap = 0;  // See RecordingOptions::trace_cap.

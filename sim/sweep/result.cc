@@ -35,8 +35,9 @@ void SweepResult::add_file(std::size_t first_cell, std::size_t end_cell) {
   std::vector<CellClaim> claims;
   bool expects_violation = plan().expect_violation;
   for (std::size_t cell = first_cell; cell < end_cell; ++cell) {
-    std::vector<CellClaim> own = claims_of_cell(plan().cells[cell], totals().cells[cell],
-                                                plan().expect_violation, plan().may_miss);
+    std::vector<CellClaim> own =
+        claims_of_cell(plan().cells[cell], totals().cells[cell], plan().expect_violation,
+                       plan().may_miss.value_or(Ratio{0, 1}));
     for (CellClaim& each : own) each.cell = cell;
     cell_verdicts_.push_back(verdict_of_all(own));
     claims.append_range(own);

@@ -24,7 +24,7 @@ std::string sweep_arguments(const SweepCommand& command, const std::string& seed
     text += " --vary " + shell_quoted(axis.path + "=" + joined(axis.values, ","));
   if (command.time_limit) text += " --for " + to_text(*command.time_limit);
   if (plan.min_runs != 1) text += " --min-runs " + std::to_string(plan.min_runs);
-  if (!plan.may_miss.is_zero()) text += " --may-miss " + to_text(plan.may_miss);
+  if (plan.may_miss) text += " --may-miss " + to_text(*plan.may_miss);
   if (!command.metrics.empty()) text += " --metrics " + shell_quoted(command.metrics);
   if (command.corpus) {
     text += " --corpus " + (command.corpus->empty() ? "none" : shell_quoted(*command.corpus));

@@ -151,7 +151,7 @@ ExitCode execute_sweep(const Arguments& arguments) {
   const std::string corpus = arguments.text("--corpus");
   if (!corpus.empty()) command.corpus = corpus == "none" ? "" : corpus;
   command.plan.min_runs = min_runs;
-  command.plan.may_miss = may_miss_of(arguments);
+  if (arguments.has("--may-miss")) command.plan.may_miss = may_miss_of(arguments);
   command.plan.fail_fast = arguments.has("--fail-fast");
   command.plan.until_covered = arguments.has("--until-covered");
   command.resume = arguments.has("--resume");
